@@ -43,8 +43,8 @@ def test_haproxy_is_asked_for_each_of_its_metrics_that_is_used() -> None:
 @pytest.mark.parametrize(
     ("waits", "reads_days", "interval", "rendered"),
     [
-        ("45s", False, None, "45s"),
-        ("2m", False, None, "2m"),
+        ("45s", False, "20s", "45s"),
+        ("2m", False, "20s", "2m"),
         ("5m", False, "1m", "4m"),
         ("1h", False, "1m", "59m"),
         ("1m", True, "1m", "0m"),

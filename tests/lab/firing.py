@@ -49,7 +49,7 @@ async def over(bench: Bench, monitor: str, alerts: set[str], within: float) -> N
 @contextmanager
 def impatient(site: LabSite, monitor: str) -> Iterator[None]:
     """Its alerts wait 30 s at most, and look back 90 s instead of five minutes. tests/rules has the real times."""
-    edits = r"s/ for: [1-9][0-9]*m$/ for: 30s/; s/interval: 1m$/interval: 10s/; s/(\[|offset )5m/\190s/g"
+    edits = r"s/ for: [1-9][0-9]*m$/ for: 30s/; s/interval: (1m|20s)$/interval: 10s/; s/(\[|offset )5m/\190s/g"
     on(site, monitor, f"sed -E -i.real '{edits}' {RULES} && ! cmp -s {RULES} {RULES}.real && {RELOAD}")
     try:
         yield

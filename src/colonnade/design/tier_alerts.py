@@ -65,7 +65,7 @@ def _tier_alerts(spared: Iterable[str]) -> Iterator[AlertRule]:
         "site",
         "{{ $labels.tier }}: too few are left to serve",
         "The {{ $labels.tier }} tier lacks {{ $value }} of the servers that it needs. " + WORDS,
-        for_="20s",
+        for_="30s",
         labels=(("tier", "{{ $labels.tier }}"),),
     )
     yield AlertRule(

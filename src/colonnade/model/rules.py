@@ -5,6 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+SCRAPE_SECONDS = 20
+"""Between two scrapes. A rate over one minute, as on most dashboards, still has a sample to spare."""
+
 
 class Severity(StrEnum):
     """Who is notified, and when."""
@@ -53,8 +56,8 @@ Rule = AlertRule | Recording
 
 
 def recent(series: str) -> str:
-    """Returns the series without those that the last two scrapes lack.
+    """Returns the series without those that the last scrape lacks.
 
     A monitor that has restarted does not know which series have ended, and would count them for five more minutes.
     """
-    return f"({series} and timestamp({series}) > time() - 20)"
+    return f"({series} and timestamp({series}) > time() - {SCRAPE_SECONDS + 10})"

@@ -8,12 +8,13 @@ from typing import Any
 
 from colonnade.components.shared.disks import FULLEST_PERCENT
 from colonnade.components.shared.generations import active
+from colonnade.model.rules import SCRAPE_SECONDS
 from colonnade.observe.prometheus import Sample
 from colonnade.onhost.lib.unit_names import ANY_WORKER, AppUnit
 
 ROWS = 10
-# Three scrapes: a rate needs two.
-SHORTEST_RANGE = 30
+# Seconds, for three scrapes: a rate needs two. The gauges with peaks are scraped twice as often.
+SHORTEST_RATE, SHORTEST_RANGE = 3 * SCRAPE_SECONDS, 30
 LIVE_SECONDS = 60
 """How far a live view looks back."""
 
@@ -93,7 +94,7 @@ def costliest_queries(answers: Mapping[str, Mapping[str, Any]]) -> tuple[QuerySu
 
 def load_queries(seconds: float) -> dict[tuple[str, str], str]:
     """PromQL by table and column. The one label of each answer names the row."""
-    span = f"{max(SHORTEST_RANGE, round(seconds))}s"
+    span, rate_span = (f"{max(shortest, round(seconds))}s" for shortest in (SHORTEST_RANGE, SHORTEST_RATE))
 
     def over_time(function: str, query: str) -> str:
         return f"{function}_over_time(({query})[{span}:10s])"
@@ -116,7 +117,7 @@ def load_queries(seconds: float) -> dict[tuple[str, str], str]:
         ("pools", "longest_wait"): over_time(
             "max", f"max by (database) (pgbouncer_pools_client_maxwait_seconds{pools})"
         ),
-        ("servers", "processor"): f'1 - avg by (server) (rate(node_cpu_seconds_total{{mode="idle"}}[{span}]))',
+        ("servers", "processor"): f'1 - avg by (server) (rate(node_cpu_seconds_total{{mode="idle"}}[{rate_span}]))',
         ("servers", "memory"): over_time("max", memory),
         ("servers", "disk"): f"{FULLEST_PERCENT} / 100",
     }

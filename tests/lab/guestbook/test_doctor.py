@@ -16,6 +16,7 @@ import pytest
 
 from colonnade.components.exporters.patched import PATCHED
 from colonnade.errors import Exit
+from colonnade.model.rules import SCRAPE_SECONDS
 from tests.lab.machines import on
 from tests.lab.releases import applied
 from tests.lab.sites import LabSite
@@ -73,8 +74,7 @@ def test_a_healthy_site_is_silent(mirrored: LabSite) -> None:
 def test_one_failed_scrape_hides_no_disk(mirrored: LabSite) -> None:
     unit = "prometheus-node-exporter.service"
     with broken(mirrored, [Fault("lb2", f"systemctl stop {unit}", f"systemctl start {unit}", "")]):
-        # Prometheus scrapes every 10 s.
-        sleep(11)
+        sleep(SCRAPE_SECONDS + 1)
         assert findings(mirrored, Exit.OK) == set()
 
 

@@ -16,7 +16,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         "etcd",
         "etcd on {{ $labels.server }} has no leader",
         "It cannot reach a majority of the members, so no primary can be elected through it.",
-        for_="20s",
+        for_="30s",
     )
     fsync = "rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])"
     # Half a heartbeat: a leader that misses heartbeats is replaced.

@@ -23,7 +23,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         "balancer",
         "{{ $labels.address }} is held by {{ $value }} balancers",
         "The balancers cannot reach each other, so each has claimed the address: visitors reach either.",
-        for_="20s",
+        for_="30s",
     )
     for vip in layout.site.vips:
         yield AlertRule(
@@ -33,7 +33,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
             "balancer",
             f"no balancer holds {vip.address}",
             f"No balancer that answers has {vip.address}: visitors who use it reach nothing.",
-            for_="20s",
+            for_="30s",
             labels=(("address", vip.address),),
         )
     if layout.site.option(MoverOptions).provider:

@@ -33,8 +33,8 @@ def _leader() -> Iterable[Rule]:
         "database",
         "the database has no primary",
         "No reachable PostgreSQL is primary: nothing can be written.",
-        # A lost server is followed by another within 26 s, Patroni's floor; that is no alert of its own.
-        for_="45s",
+        # A lost server is followed by another within 26 s, Patroni's floor, and a scrape shows that 20 s later.
+        for_="1m",
     )
     yield AlertRule(
         "TwoPrimaries",
@@ -43,7 +43,7 @@ def _leader() -> Iterable[Rule]:
         "database",
         "{{ $value }} PostgreSQL servers claim to be primary",
         "Only the one that holds the lease in etcd may be written to; the endpoints use no other.",
-        for_="20s",
+        for_="30s",
     )
     yield AlertRule(
         "PrimaryChanged",
@@ -60,7 +60,7 @@ def _leader() -> Iterable[Rule]:
         "database",
         "the database runs without etcd",
         "The primary leads only because all replicas agree: one more loss and it must stop taking writes.",
-        for_="30s",
+        for_="40s",
     )
 
 
@@ -73,7 +73,7 @@ def _followers(layout: Layout) -> Iterable[Rule]:
             "database",
             "no replica confirms writes",
             "A commit waits for a second server, and none is left to confirm it: writes hang, or are on one server.",
-            for_="30s",
+            for_="40s",
         )
         yield AlertRule(
             "WritesHang",
@@ -83,7 +83,7 @@ def _followers(layout: Layout) -> Iterable[Rule]:
             "database",
             "commits wait for a replica",
             "A transaction of {{ $value | humanizeDuration }} waits until a replica confirms its commit.",
-            for_="20s",
+            for_="40s",
         )
     yield AlertRule(
         "ReplicaNotStreaming",

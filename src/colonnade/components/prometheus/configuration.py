@@ -9,13 +9,14 @@ from urllib.parse import parse_qs, urlsplit
 
 from colonnade.components.shared.rendering import as_yaml
 from colonnade.model.layout import Certificate, Layout, Listener
+from colonnade.model.rules import SCRAPE_SECONDS
 from colonnade.model.site import Role
 
 RULES_DIRECTORY = "/etc/prometheus/rules"
 
-# Every ten seconds: a lost server is known after two of them, and all of it costs a server less than 5 % of a core.
-INTERVAL = "10s"
-TIMEOUT = "5s"
+EVALUATION, TIMEOUT = "10s", "5s"
+# `top` and the capacity drill find peaks in the gauges of these jobs: requests in progress, and waiting queries.
+PEAK_JOBS, PEAK_INTERVAL = ("endpoints/metrics", "exporters/pgbouncer"), "10s"
 # Internals of the Go daemons, which cannot be asked for fewer metrics. No alert and no page uses them.
 DROPPED = "(go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket"
 # Rules and the dashboard read these names. An app's metric with such a name gets a prefix, so it steers none of them.
@@ -44,9 +45,9 @@ def configuration(layout: Layout) -> str:
     certificate = layout.certificate("monitor", layout.with_role(Role.MONITOR)[0])
     tree = {
         "global": {
-            "scrape_interval": INTERVAL,
+            "scrape_interval": f"{SCRAPE_SECONDS}s",
             "scrape_timeout": TIMEOUT,
-            "evaluation_interval": INTERVAL,
+            "evaluation_interval": EVALUATION,
             # No label tells the monitors apart: what both see is one alert.
             "external_labels": {"site": layout.site.name},
         },
@@ -90,6 +91,11 @@ def _config(layout: Layout, name: str, listeners: list[Listener], certificate: C
         "static_configs": [target for listener in listeners for target in _targets(layout, listener)],
         "metric_relabel_configs": [{"source_labels": ["__name__"], "regex": DROPPED, "action": "drop"}],
     }
+    if name in PEAK_JOBS:
+        config["scrape_interval"] = PEAK_INTERVAL
+    if len(layout.site.servers) == 1:
+        # No answer leaves the server.
+        config["enable_compression"] = False
     if listeners[0].workers:
         config |= APP_SCRAPES
     if path.query:

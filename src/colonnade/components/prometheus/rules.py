@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.components.shared.lost_server import SITE_WARNINGS
-from colonnade.model.rules import AlertRule, Recording, Rule, Severity
+from colonnade.model.rules import SCRAPE_SECONDS, AlertRule, Recording, Rule, Severity
 
 # An alert that waits so long is evaluated once a minute, not after each scrape.
 SLOW_MINUTES = 5
@@ -21,17 +21,21 @@ STEPS = Path(__file__).with_name("runbook_steps.json")
 
 
 def rule_groups(rules: Iterable[Rule], runbooks: str) -> list[dict[str, Any]]:
-    """Recordings first, since a group is evaluated in order; then the alerts of each tier, then the slow ones."""
+    """Recordings first, since a group is evaluated in order; then the urgent alerts, each tier's, and the slow."""
     all_rules = tuple(rules)
     alerts = [rule for rule in all_rules if isinstance(rule, AlertRule)]
-    groups = {"recorded": [_recording(rule) for rule in all_rules if isinstance(rule, Recording)]}
+    tiers: dict[str, list[dict[str, Any]]] = {}
     for rule in alerts:
-        if not _is_slow(rule):
-            groups.setdefault(rule.tier, []).append(_alert(_unless_lost(rule), runbooks))
+        if not (_is_urgent(rule) or _is_slow(rule)):
+            tiers.setdefault(rule.tier, []).append(_alert(_unless_lost(rule), runbooks))
     # The first evaluation can come a minute later, so they wait a minute less.
     slow = [_alert(replace(rule, for_=f"{_minutes(rule.for_) - 1}m"), runbooks) for rule in alerts if _is_slow(rule)]
-    urgent = [{"name": name, "rules": members} for name, members in groups.items()]
-    return [*urgent, {"name": "slow", "interval": "1m", "rules": slow}]
+    return [
+        {"name": "recorded", "rules": [_recording(rule) for rule in all_rules if isinstance(rule, Recording)]},
+        {"name": "urgent", "rules": [_alert(rule, runbooks) for rule in alerts if _is_urgent(rule)]},
+        *({"name": tier, "interval": f"{SCRAPE_SECONDS}s", "rules": members} for tier, members in tiers.items()),
+        {"name": "slow", "interval": "1m", "rules": slow},
+    ]
 
 
 def _unless_lost(rule: AlertRule) -> AlertRule:
@@ -40,6 +44,11 @@ def _unless_lost(rule: AlertRule) -> AlertRule:
         return rule
     label = "" if rule.name in SITE_WARNINGS else "server"
     return replace(rule, expr=f"({rule.expr}) unless on ({label}) {LOST}")
+
+
+def _is_urgent(rule: AlertRule) -> bool:
+    """Returns whether the alert is evaluated twice for each scrape."""
+    return rule.severity is Severity.CRITICAL and _minutes(rule.for_) == 0
 
 
 def _is_slow(rule: AlertRule) -> bool:

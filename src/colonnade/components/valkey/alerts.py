@@ -44,7 +44,7 @@ def _leader(apps: Iterable[str], of: str) -> Iterable[Rule]:
         "cache",
         f"the cache{of} has no primary",
         "No reachable Valkey is primary: sessions cannot be written.",
-        for_="30s",
+        for_="40s",
     )
     yield AlertRule(
         "TwoCachePrimaries",

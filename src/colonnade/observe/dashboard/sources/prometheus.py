@@ -12,7 +12,7 @@ from colonnade.observe.dashboard.snapshot import Point
 from colonnade.observe.prometheus import Sample, query
 
 SPAN, STEP = "15m", "15s"
-# As rates are made of fetches ten seconds apart, a minute is the least that does not jump.
+# As rates are made of scrapes 20 s apart, a minute is the least that does not jump.
 WINDOW = "1m"
 EDGE = 'proxy="https"'
 BUCKETS = f"sum by (le) (rate(colonnade_request_duration_seconds_bucket[{WINDOW}]))"

@@ -13,7 +13,7 @@ from colonnade.observe.dashboard.sources.prometheus import FLOW, flow, over_time
 from colonnade.observe.dashboard.sources.prometheus_events import EVENTS, events
 from colonnade.observe.prometheus import ALERTS, Alert, Sample, alerts, query, samples
 
-# Prometheus fetches every ten seconds; asked twice as often, what it knows is shown five seconds late at most.
+# Seconds. What Prometheus knows is shown so much later at most.
 EVERY = 5.0
 # An older answer is not current any more.
 STALE = 35.0

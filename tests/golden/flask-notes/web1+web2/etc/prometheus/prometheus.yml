@@ -1,6 +1,6 @@
 # managed by colonnade: change colonnade.toml and apply, not this file
 global:
-  scrape_interval: 10s
+  scrape_interval: 20s
   scrape_timeout: 5s
   evaluation_interval: 10s
   external_labels:
@@ -90,6 +90,7 @@ scrape_configs:
     - __name__
     regex: (go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket
     action: drop
+  scrape_interval: 10s
   params:
     scope:
     - frontend
@@ -243,6 +244,7 @@ scrape_configs:
     - __name__
     regex: (go|grpc|promhttp|net_conntrack|etcd_debugging|prometheus_sd)_.+|(prometheus|alertmanager)_.+_bucket
     action: drop
+  scrape_interval: 10s
 - job_name: exporters/postgres
   scheme: https
   metrics_path: /metrics

@@ -43,11 +43,11 @@ groups:
   - record: site:event:timestamp
     expr: topk by (kind) (50, max by (kind, subject, text, cause, at) (colonnade_event_timestamp_seconds or last_over_time(site:event:timestamp[30m]))
       > time() - 2592000)
-- name: site
+- name: urgent
   rules:
   - alert: TierDown
     expr: tier:spare:count < 0
-    for: 20s
+    for: 30s
     labels:
       severity: critical
       tier: '{{ $labels.tier }}'
@@ -73,6 +73,293 @@ groups:
 
         - Do not promote a second primary by hand. Servers without a majority refuse writes on purpose, so that no write is
         lost.'
+  - alert: EtcdNoLeader
+    expr: etcd_server_has_leader == 0
+    for: 30s
+    labels:
+      severity: critical
+      tier: etcd
+    annotations:
+      summary: etcd on {{ $labels.server }} has no leader
+      description: It cannot reach a majority of the members, so no primary can be elected through it.
+      runbook_url: docs/runbooks/EtcdNoLeader.md
+      steps: 'Look at:
+
+        - Run `journalctl -u etcd -n 30` on a member.
+
+        - Which members run? `colonnade status`
+
+        Do:
+
+        - Bring back enough members for a majority: two of three.
+
+        - If the majority is lost for good, run `colonnade recover`: see Disasters.'
+  - alert: ServerDown
+    expr: up{job="exporters/node"} == 0 and on (server) max by (server) (up) == 0
+    for: 20s
+    keep_firing_for: 1m
+    labels:
+      severity: critical
+      tier: server
+    annotations:
+      summary: '{{ $labels.server }} is lost'
+      description: '{{ $labels.server }} ({{ $labels.roles }}) does not respond to the monitors. {{ if query "site:serves:bool
+        == 1" }}The site serves{{ else }}The site does not serve{{ end }}. {{ range query "sort(tier:spare:count)" }}{{ .Labels.tier
+        }}: {{ if lt .Value 0.0 }}does not serve{{ else }}can lose {{ .Value }} more{{ end }}. {{ end }}'
+      runbook_url: docs/runbooks/ServerDown.md
+      steps: 'Look at:
+
+        - `colonnade status` shows which tier cannot lose another server.
+
+        - Look at the server''s console at your provider: is it on, and what did it print last?
+
+        Do:
+
+        - If the server is a load balancer and the site has no floating IP (`vip`), remove the server''s DNS records until
+        it is back. `colonnade check` prints the records. Some clients wait for minutes before they try the next address.
+
+        - Power the server on, or repair its network. The server rejoins by itself.
+
+        - If the server is lost for good, keep it off and replace it. Rent a new server with your SSH key, and accept its
+        host key, also in the spec''s `known_hosts`. In `colonnade.toml`, replace the old server with the new server. Use
+        a new name, unless the address is the same. Run `colonnade apply`, correct the DNS records, and commit. No deploy
+        is needed.
+
+        - If the site had only this server, run `colonnade restore --from-nothing` instead of `apply`. That needs backups
+        in a bucket.
+
+        - Do not stop another server of a tier that can lose no more servers.'
+  - alert: AddressHeldTwice
+    expr: count by (address) (count by (address, server) (node_network_address_info{address=~"203[.]0[.]113[.]40|203[.]0[.]113[.]41"}
+      and timestamp(node_network_address_info{address=~"203[.]0[.]113[.]40|203[.]0[.]113[.]41"}) > time() - 30)) > 1
+    for: 30s
+    labels:
+      severity: critical
+      tier: balancer
+    annotations:
+      summary: '{{ $labels.address }} is held by {{ $value }} balancers'
+      description: 'The balancers cannot reach each other, so each has claimed the address: visitors reach either.'
+      runbook_url: docs/runbooks/AddressHeldTwice.md
+      steps: 'Look at:
+
+        - `colonnade status` names both load balancers.
+
+        - Run `journalctl -u keepalived -n 20` on both load balancers.
+
+        - Does your provider''s firewall allow IP protocol 112 between them?
+
+        Do:
+
+        - Repair the network between them. One load balancer then gives the address up at once.
+
+        - If that takes long, run `systemctl stop keepalived` on the load balancer with fewer clients. Start keepalived again
+        afterwards.'
+  - alert: AddressUnheld
+    expr: absent(node_network_address_info{address="203.0.113.40"})
+    for: 30s
+    labels:
+      severity: critical
+      tier: balancer
+      address: 203.0.113.40
+    annotations:
+      summary: no balancer holds 203.0.113.40
+      description: 'No balancer that answers has 203.0.113.40: visitors who use it reach nothing.'
+      runbook_url: docs/runbooks/AddressUnheld.md
+      steps: 'Look at:
+
+        - `colonnade status`: is a load balancer healthy?
+
+        - Run `journalctl -u keepalived -u haproxy -n 30` on the load balancers. A load balancer gives its address up if its
+        HAProxy does not answer.
+
+        - Run `curl -i localhost:8405/neighbours` on a load balancer. Status 503 means that the load balancer reaches no other
+        load balancer and no web server. If those servers answer no ping either, the load balancer gives its addresses up,
+        even if it is the last server.
+
+        Do:
+
+        - Restart HAProxy: `systemctl restart haproxy`, or run `colonnade apply`.
+
+        - Bring back one other server, or repair the network between the servers. The addresses return within 2 s.
+
+        - If the other servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`.
+
+        - If the other servers will return, and the site may serve without database writes until then, run `printf ''#!/bin/sh\n''
+        >/etc/keepalived/haproxy-alive` on the last server. The next `colonnade apply` reverts this.
+
+        - Meanwhile, if the site has a second virtual address, point the DNS records only to that address.'
+  - alert: AddressUnheld
+    expr: absent(node_network_address_info{address="203.0.113.41"})
+    for: 30s
+    labels:
+      severity: critical
+      tier: balancer
+      address: 203.0.113.41
+    annotations:
+      summary: no balancer holds 203.0.113.41
+      description: 'No balancer that answers has 203.0.113.41: visitors who use it reach nothing.'
+      runbook_url: docs/runbooks/AddressUnheld.md
+      steps: 'Look at:
+
+        - `colonnade status`: is a load balancer healthy?
+
+        - Run `journalctl -u keepalived -u haproxy -n 30` on the load balancers. A load balancer gives its address up if its
+        HAProxy does not answer.
+
+        - Run `curl -i localhost:8405/neighbours` on a load balancer. Status 503 means that the load balancer reaches no other
+        load balancer and no web server. If those servers answer no ping either, the load balancer gives its addresses up,
+        even if it is the last server.
+
+        Do:
+
+        - Restart HAProxy: `systemctl restart haproxy`, or run `colonnade apply`.
+
+        - Bring back one other server, or repair the network between the servers. The addresses return within 2 s.
+
+        - If the other servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`.
+
+        - If the other servers will return, and the site may serve without database writes until then, run `printf ''#!/bin/sh\n''
+        >/etc/keepalived/haproxy-alive` on the last server. The next `colonnade apply` reverts this.
+
+        - Meanwhile, if the site has a second virtual address, point the DNS records only to that address.'
+  - alert: TwoPrimaries
+    expr: sum(patroni_primary and timestamp(patroni_primary) > time() - 30) > 1
+    for: 30s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: '{{ $value }} PostgreSQL servers claim to be primary'
+      description: Only the one that holds the lease in etcd may be written to; the endpoints use no other.
+      runbook_url: docs/runbooks/TwoPrimaries.md
+      steps: 'Look at:
+
+        - Run `patronictl -c /etc/patroni/config.yml list`: which server is the leader, and on which timeline?
+
+        Do:
+
+        - Run `systemctl restart patroni` on the primary that is not the leader. That server returns as a replica.
+
+        - Do not write to that server meanwhile.'
+  - alert: FailsafeMode
+    expr: max(patroni_failsafe_mode_is_active) == 1
+    for: 40s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: the database runs without etcd
+      description: 'The primary leads only because all replicas agree: one more loss and it must stop taking writes.'
+      runbook_url: docs/runbooks/FailsafeMode.md
+      steps: 'Look at:
+
+        - `colonnade status` shows the state of etcd.
+
+        - Run `journalctl -u etcd -n 50` on the etcd members.
+
+        Do:
+
+        - Bring back a majority of the etcd members. Do not restart a database server before that.'
+  - alert: NoSynchronousStandby
+    expr: sum(patroni_sync_standby) + sum(patroni_quorum_standby) == 0
+    for: 40s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: no replica confirms writes
+      description: 'A commit waits for a second server, and none is left to confirm it: writes hang, or are on one server.'
+      runbook_url: docs/runbooks/NoSynchronousStandby.md
+      steps: 'Look at:
+
+        - Do the replicas stream? `patronictl -c /etc/patroni/config.yml list`
+
+        Do:
+
+        - Bring back a replica. If the replicas run but do not stream, see ReplicaNotStreaming.
+
+        - If writes must continue on one server meanwhile, run `colonnade recover`.'
+  - alert: WritesHang
+    expr: max(pg_stat_activity_max_tx_duration{wait_event="SyncRep"}) > 10
+    for: 40s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: commits wait for a replica
+      description: A transaction of {{ $value | humanizeDuration }} waits until a replica confirms its commit.
+      runbook_url: docs/runbooks/WritesHang.md
+      steps: 'Look at:
+
+        - Run `colonnade status`. It tries a commit, and prints which replicas receive WAL.
+
+        - Is a bulk write, an index build or an import running? Commits wait until one replica has received the WAL of that
+        work.
+
+        Do:
+
+        - If a bulk write is the cause, wait, or cancel it.
+
+        - If no replica receives WAL, see ReplicaNotStreaming.
+
+        - If writes must continue on one server meanwhile, run `colonnade recover`.'
+  - alert: DatabaseCorrupt
+    expr: colonnade_postgres_corrupt == 1
+    for: 20s
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: the database on {{ $labels.server }} is corrupt
+      description: The file {{ $labels.file }} has a page with a wrong checksum. Queries and backups that read it fail.
+      runbook_url: docs/runbooks/DatabaseCorrupt.md
+      steps: 'Look at:
+
+        - `colonnade status` shows which servers are corrupt, in which files, and which server is the primary.
+
+        - Run `/etc/colonnade/patroni/corruption check` on each other database server. It reads the whole database.
+
+        - Run `journalctl -k -p warning` on the server. If the kernel reports disk errors, replace the server instead of repairing
+        the database.
+
+        Do:
+
+        - A replica is corrupt: run `/etc/colonnade/patroni/copy-anew` on the server. The program verifies the primary, asks
+        for confirmation, and replaces the replica''s data with a copy of the primary.
+
+        - The primary is corrupt: run `colonnade drain SERVER`, which makes a healthy replica the primary. Then run `/etc/colonnade/patroni/copy-anew`
+        on the server, and `colonnade undrain SERVER`.
+
+        - No server is healthy, or the site has only one database server: run `colonnade restore --to TIME` with the present
+        time. The restore rebuilds the page from a good backup and the archive. Commits after that time are lost, so stop
+        writes first.'
+  - alert: NoCachePrimary
+    expr: (sum by (app) (redis_instance_info{role="master"}) or label_replace(vector(0), "app", "web", "", "") or label_replace(vector(0),
+      "app", "notes", "", "")) == 0
+    for: 40s
+    labels:
+      severity: critical
+      tier: cache
+    annotations:
+      summary: the cache of {{ $labels.app }} has no primary
+      description: 'No reachable Valkey is primary: sessions cannot be written.'
+      runbook_url: docs/runbooks/NoCachePrimary.md
+      steps: 'Look at:
+
+        - A site of one server has no Sentinel. There, read `journalctl -u valkey-server@APP`.
+
+        - Which server do the Sentinels name? Run `/etc/colonnade/valkey/ask-sentinel SENTINEL PRIMARY APP` on a cache server.
+
+        - How many Sentinels run? Two of three are needed.
+
+        Do:
+
+        - Bring back a majority of the cache servers. The Sentinels then promote a replica within seconds.
+
+        - If the servers are lost for good, run `colonnade recover --lost SERVER --lost SERVER`.'
+- name: site
+  interval: 20s
+  rules:
   - alert: TierAtMinimum
     expr: (tier:spare:count{tier=~"app|etcd|balancer|web|database|cache"} == 0) unless on () ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
@@ -204,6 +491,7 @@ groups:
 
         - If the site has more traffic than before, add app servers.'
 - name: monitor
+  interval: 20s
   rules:
   - alert: AlertsNotSent
     expr: sum by (server, integration) (rate(alertmanager_notifications_failed_total[5m])) > 0
@@ -265,6 +553,7 @@ groups:
 
         - If the external service alerts you, run `colonnade status` to see whether the monitors run.'
 - name: app
+  interval: 20s
   rules:
   - alert: UnitRestarts
     expr: (increase(node_systemd_service_restart_total{name=~"colonnade-(notes|notes-count|web)@.+"}[15m]) > 3 and node_systemd_service_restart_total{name=~"colonnade-(notes|notes-count|web)@.+"}
@@ -399,6 +688,7 @@ groups:
 
         - If there are many fast queries, use larger database servers. They get larger pools.'
 - name: database
+  interval: 20s
   rules:
   - alert: TransactionOld
     expr: (max by (server, datname) (pg_stat_activity_max_tx_duration{backend_type="client backend"}) > 3600) unless on (server)
@@ -447,7 +737,7 @@ groups:
         - Decide as the other systems did: `COMMIT PREPARED ''GID'';` or `ROLLBACK PREPARED ''GID'';`.'
   - alert: NoPrimary
     expr: (sum(patroni_primary) or vector(0)) == 0
-    for: 45s
+    for: 1m
     labels:
       severity: critical
       tier: database
@@ -476,25 +766,6 @@ groups:
         for confirmation.
 
         - If servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`: see Disasters.'
-  - alert: TwoPrimaries
-    expr: sum(patroni_primary and timestamp(patroni_primary) > time() - 20) > 1
-    for: 20s
-    labels:
-      severity: critical
-      tier: database
-    annotations:
-      summary: '{{ $value }} PostgreSQL servers claim to be primary'
-      description: Only the one that holds the lease in etcd may be written to; the endpoints use no other.
-      runbook_url: docs/runbooks/TwoPrimaries.md
-      steps: 'Look at:
-
-        - Run `patronictl -c /etc/patroni/config.yml list`: which server is the leader, and on which timeline?
-
-        Do:
-
-        - Run `systemctl restart patroni` on the primary that is not the leader. That server returns as a replica.
-
-        - Do not write to that server meanwhile.'
   - alert: PrimaryChanged
     expr: patroni_primary == 1 and on (server) patroni_primary offset 5m == 0
     for: 0s
@@ -512,68 +783,6 @@ groups:
         Do:
 
         - Nothing, if you know the reason. Otherwise read `journalctl -u patroni` on the former primary.'
-  - alert: FailsafeMode
-    expr: max(patroni_failsafe_mode_is_active) == 1
-    for: 30s
-    labels:
-      severity: critical
-      tier: database
-    annotations:
-      summary: the database runs without etcd
-      description: 'The primary leads only because all replicas agree: one more loss and it must stop taking writes.'
-      runbook_url: docs/runbooks/FailsafeMode.md
-      steps: 'Look at:
-
-        - `colonnade status` shows the state of etcd.
-
-        - Run `journalctl -u etcd -n 50` on the etcd members.
-
-        Do:
-
-        - Bring back a majority of the etcd members. Do not restart a database server before that.'
-  - alert: NoSynchronousStandby
-    expr: sum(patroni_sync_standby) + sum(patroni_quorum_standby) == 0
-    for: 30s
-    labels:
-      severity: critical
-      tier: database
-    annotations:
-      summary: no replica confirms writes
-      description: 'A commit waits for a second server, and none is left to confirm it: writes hang, or are on one server.'
-      runbook_url: docs/runbooks/NoSynchronousStandby.md
-      steps: 'Look at:
-
-        - Do the replicas stream? `patronictl -c /etc/patroni/config.yml list`
-
-        Do:
-
-        - Bring back a replica. If the replicas run but do not stream, see ReplicaNotStreaming.
-
-        - If writes must continue on one server meanwhile, run `colonnade recover`.'
-  - alert: WritesHang
-    expr: max(pg_stat_activity_max_tx_duration{wait_event="SyncRep"}) > 10
-    for: 20s
-    labels:
-      severity: critical
-      tier: database
-    annotations:
-      summary: commits wait for a replica
-      description: A transaction of {{ $value | humanizeDuration }} waits until a replica confirms its commit.
-      runbook_url: docs/runbooks/WritesHang.md
-      steps: 'Look at:
-
-        - Run `colonnade status`. It tries a commit, and prints which replicas receive WAL.
-
-        - Is a bulk write, an index build or an import running? Commits wait until one replica has received the WAL of that
-        work.
-
-        Do:
-
-        - If a bulk write is the cause, wait, or cancel it.
-
-        - If no replica receives WAL, see ReplicaNotStreaming.
-
-        - If writes must continue on one server meanwhile, run `colonnade recover`.'
   - alert: ReplicaNotStreaming
     expr: (patroni_replica == 1 and on (server) patroni_postgres_streaming == 0) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 2m
@@ -622,36 +831,6 @@ groups:
         - End that query, or wait until it ends.
 
         - If a bulk load causes the lag, slow it down or let it finish.'
-  - alert: DatabaseCorrupt
-    expr: colonnade_postgres_corrupt == 1
-    for: 20s
-    labels:
-      severity: critical
-      tier: database
-    annotations:
-      summary: the database on {{ $labels.server }} is corrupt
-      description: The file {{ $labels.file }} has a page with a wrong checksum. Queries and backups that read it fail.
-      runbook_url: docs/runbooks/DatabaseCorrupt.md
-      steps: 'Look at:
-
-        - `colonnade status` shows which servers are corrupt, in which files, and which server is the primary.
-
-        - Run `/etc/colonnade/patroni/corruption check` on each other database server. It reads the whole database.
-
-        - Run `journalctl -k -p warning` on the server. If the kernel reports disk errors, replace the server instead of repairing
-        the database.
-
-        Do:
-
-        - A replica is corrupt: run `/etc/colonnade/patroni/copy-anew` on the server. The program verifies the primary, asks
-        for confirmation, and replaces the replica''s data with a copy of the primary.
-
-        - The primary is corrupt: run `colonnade drain SERVER`, which makes a healthy replica the primary. Then run `/etc/colonnade/patroni/copy-anew`
-        on the server, and `colonnade undrain SERVER`.
-
-        - No server is healthy, or the site has only one database server: run `colonnade restore --to TIME` with the present
-        time. The restore rebuilds the page from a good backup and the archive. Commits after that time are lost, so stop
-        writes first.'
   - alert: AppConnectionsFull
     expr: ((sum by (server, usename) (pg_stat_activity_count{usename="web"}) / 92 or sum by (server, usename) (pg_stat_activity_count{usename="notes"})
       / 92) >= 0.9) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
@@ -724,66 +903,9 @@ groups:
         Do:
 
         - If there is no new backup, run `colonnade backup now`. If that fails, see BackupFailed.'
-- name: etcd
-  rules:
-  - alert: EtcdNoLeader
-    expr: etcd_server_has_leader == 0
-    for: 20s
-    labels:
-      severity: critical
-      tier: etcd
-    annotations:
-      summary: etcd on {{ $labels.server }} has no leader
-      description: It cannot reach a majority of the members, so no primary can be elected through it.
-      runbook_url: docs/runbooks/EtcdNoLeader.md
-      steps: 'Look at:
-
-        - Run `journalctl -u etcd -n 30` on a member.
-
-        - Which members run? `colonnade status`
-
-        Do:
-
-        - Bring back enough members for a majority: two of three.
-
-        - If the majority is lost for good, run `colonnade recover`: see Disasters.'
 - name: server
+  interval: 20s
   rules:
-  - alert: ServerDown
-    expr: up{job="exporters/node"} == 0 and on (server) max by (server) (up) == 0
-    for: 20s
-    keep_firing_for: 1m
-    labels:
-      severity: critical
-      tier: server
-    annotations:
-      summary: '{{ $labels.server }} is lost'
-      description: '{{ $labels.server }} ({{ $labels.roles }}) does not respond to the monitors. {{ if query "site:serves:bool
-        == 1" }}The site serves{{ else }}The site does not serve{{ end }}. {{ range query "sort(tier:spare:count)" }}{{ .Labels.tier
-        }}: {{ if lt .Value 0.0 }}does not serve{{ else }}can lose {{ .Value }} more{{ end }}. {{ end }}'
-      runbook_url: docs/runbooks/ServerDown.md
-      steps: 'Look at:
-
-        - `colonnade status` shows which tier cannot lose another server.
-
-        - Look at the server''s console at your provider: is it on, and what did it print last?
-
-        Do:
-
-        - If the server is a load balancer and the site has no floating IP (`vip`), remove the server''s DNS records until
-        it is back. `colonnade check` prints the records. Some clients wait for minutes before they try the next address.
-
-        - Power the server on, or repair its network. The server rejoins by itself.
-
-        - If the server is lost for good, keep it off and replace it. Rent a new server with your SSH key, and accept its
-        host key, also in the spec''s `known_hosts`. In `colonnade.toml`, replace the old server with the new server. Use
-        a new name, unless the address is the same. Run `colonnade apply`, correct the DNS records, and commit. No deploy
-        is needed.
-
-        - If the site had only this server, run `colonnade restore --from-nothing` instead of `apply`. That needs backups
-        in a bucket.
-
-        - Do not stop another server of a tier that can lose no more servers.'
   - alert: TargetDown
     expr: (up == 0) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
@@ -898,6 +1020,7 @@ groups:
 
         - If no time source answers, allow UDP port 123, or set `ntp` in `[base]` to servers that you can reach.'
 - name: web
+  interval: 20s
   rules:
   - alert: WebServerOut
     expr: (label_replace(max by (exported_server) (haproxy_server_status{job="haproxy/metrics",proxy="web",state="DOWN"})
@@ -923,100 +1046,8 @@ groups:
 
         - Run `systemctl restart nginx` on the server. `nginx -t` shows errors in its configuration.'
 - name: balancer
+  interval: 20s
   rules:
-  - alert: AddressHeldTwice
-    expr: count by (address) (count by (address, server) (node_network_address_info{address=~"203[.]0[.]113[.]40|203[.]0[.]113[.]41"}
-      and timestamp(node_network_address_info{address=~"203[.]0[.]113[.]40|203[.]0[.]113[.]41"}) > time() - 20)) > 1
-    for: 20s
-    labels:
-      severity: critical
-      tier: balancer
-    annotations:
-      summary: '{{ $labels.address }} is held by {{ $value }} balancers'
-      description: 'The balancers cannot reach each other, so each has claimed the address: visitors reach either.'
-      runbook_url: docs/runbooks/AddressHeldTwice.md
-      steps: 'Look at:
-
-        - `colonnade status` names both load balancers.
-
-        - Run `journalctl -u keepalived -n 20` on both load balancers.
-
-        - Does your provider''s firewall allow IP protocol 112 between them?
-
-        Do:
-
-        - Repair the network between them. One load balancer then gives the address up at once.
-
-        - If that takes long, run `systemctl stop keepalived` on the load balancer with fewer clients. Start keepalived again
-        afterwards.'
-  - alert: AddressUnheld
-    expr: absent(node_network_address_info{address="203.0.113.40"})
-    for: 20s
-    labels:
-      severity: critical
-      tier: balancer
-      address: 203.0.113.40
-    annotations:
-      summary: no balancer holds 203.0.113.40
-      description: 'No balancer that answers has 203.0.113.40: visitors who use it reach nothing.'
-      runbook_url: docs/runbooks/AddressUnheld.md
-      steps: 'Look at:
-
-        - `colonnade status`: is a load balancer healthy?
-
-        - Run `journalctl -u keepalived -u haproxy -n 30` on the load balancers. A load balancer gives its address up if its
-        HAProxy does not answer.
-
-        - Run `curl -i localhost:8405/neighbours` on a load balancer. Status 503 means that the load balancer reaches no other
-        load balancer and no web server. If those servers answer no ping either, the load balancer gives its addresses up,
-        even if it is the last server.
-
-        Do:
-
-        - Restart HAProxy: `systemctl restart haproxy`, or run `colonnade apply`.
-
-        - Bring back one other server, or repair the network between the servers. The addresses return within 2 s.
-
-        - If the other servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`.
-
-        - If the other servers will return, and the site may serve without database writes until then, run `printf ''#!/bin/sh\n''
-        >/etc/keepalived/haproxy-alive` on the last server. The next `colonnade apply` reverts this.
-
-        - Meanwhile, if the site has a second virtual address, point the DNS records only to that address.'
-  - alert: AddressUnheld
-    expr: absent(node_network_address_info{address="203.0.113.41"})
-    for: 20s
-    labels:
-      severity: critical
-      tier: balancer
-      address: 203.0.113.41
-    annotations:
-      summary: no balancer holds 203.0.113.41
-      description: 'No balancer that answers has 203.0.113.41: visitors who use it reach nothing.'
-      runbook_url: docs/runbooks/AddressUnheld.md
-      steps: 'Look at:
-
-        - `colonnade status`: is a load balancer healthy?
-
-        - Run `journalctl -u keepalived -u haproxy -n 30` on the load balancers. A load balancer gives its address up if its
-        HAProxy does not answer.
-
-        - Run `curl -i localhost:8405/neighbours` on a load balancer. Status 503 means that the load balancer reaches no other
-        load balancer and no web server. If those servers answer no ping either, the load balancer gives its addresses up,
-        even if it is the last server.
-
-        Do:
-
-        - Restart HAProxy: `systemctl restart haproxy`, or run `colonnade apply`.
-
-        - Bring back one other server, or repair the network between the servers. The addresses return within 2 s.
-
-        - If the other servers are lost for good, turn them off and run `colonnade recover --lost SERVER --lost SERVER`.
-
-        - If the other servers will return, and the site may serve without database writes until then, run `printf ''#!/bin/sh\n''
-        >/etc/keepalived/haproxy-alive` on the last server. The next `colonnade apply` reverts this.
-
-        - Meanwhile, if the site has a second virtual address, point the DNS records only to that address.'
   - alert: AddressMoved
     expr: (count by (address, server) (node_network_address_info{address=~"203[.]0[.]113[.]40|203[.]0[.]113[.]41"}) unless
       count by (address, server) (node_network_address_info{address=~"203[.]0[.]113[.]40|203[.]0[.]113[.]41"} offset 5m))
@@ -1038,31 +1069,10 @@ groups:
 
         - Nothing.'
 - name: cache
+  interval: 20s
   rules:
-  - alert: NoCachePrimary
-    expr: (sum by (app) (redis_instance_info{role="master"}) or label_replace(vector(0), "app", "web", "", "") or label_replace(vector(0),
-      "app", "notes", "", "")) == 0
-    for: 30s
-    labels:
-      severity: critical
-      tier: cache
-    annotations:
-      summary: the cache of {{ $labels.app }} has no primary
-      description: 'No reachable Valkey is primary: sessions cannot be written.'
-      runbook_url: docs/runbooks/NoCachePrimary.md
-      steps: 'Look at:
-
-        - Which server do the Sentinels name? Run `/etc/colonnade/valkey/ask-sentinel SENTINEL PRIMARY APP` on a cache server.
-
-        - How many Sentinels run? Two of three are needed.
-
-        Do:
-
-        - Bring back a majority of the cache servers. The Sentinels then promote a replica within seconds.
-
-        - If the servers are lost for good, run `colonnade recover --lost SERVER --lost SERVER`.'
   - alert: TwoCachePrimaries
-    expr: (sum by (app) (redis_instance_info{role="master"} and timestamp(redis_instance_info{role="master"}) > time() - 20)
+    expr: (sum by (app) (redis_instance_info{role="master"} and timestamp(redis_instance_info{role="master"}) > time() - 30)
       > 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
     for: 1m
     labels:
