@@ -53,7 +53,7 @@ mkdir -p /run/bench
 run() { systemd-run --quiet --collect --property=EnvironmentFile=/run/bench/app.env "$@"; }
 await_port() { until (: </dev/tcp/$address/$1) 2>/dev/null; do sleep 0.1; done; }
 """
-START_DATABASE = """pg_createcluster --locale C.UTF-8 --pgoption listen_addresses=$address 17 main
+START_DATABASE = """pg_createcluster --locale C.UTF-8 --pgoption 'listen_addresses=*' 17 main
 sed -i -e '1i local web web scram-sha-256' -e '1i host web web samenet scram-sha-256' /etc/postgresql/17/*/pg_hba.conf
 pg_ctlcluster 17 main start
 runuser -u postgres -- psql -q -c "CREATE ROLE web LOGIN PASSWORD 'web'" -c 'CREATE DATABASE web OWNER web'
