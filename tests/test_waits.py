@@ -34,7 +34,7 @@ WITHOUT_DEADLINE = {
     "etcd/hashes.sh": "each request has a timeout",
     "keepalived/keep-connections.sh": "serves connections for as long as they are open",
     "keepalived/mover.py:main": DAEMON,
-    "keepalived/watch-haproxy.sh": DAEMON,
+    "keepalived/watch_haproxy.py:main": DAEMON,
     "keepalived/watch_latency.py:main": DAEMON,
     "nftables/name_servers.py:main": DAEMON,
     "nftables/nat_route.py:main": "a daemon; with `once`, apply ends it after CHECK_SECONDS",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import subprocess
@@ -14,7 +15,7 @@ import pytest
 from colonnade.apply.drain.plan import drains_before_stop, drains_of
 from colonnade.components.base import PROGRAMS
 from colonnade.components.base.leases import drain_script, drained_by_operator, hold_script, lease_unit, undrain_script
-from colonnade.components.keepalived import CHECK
+from colonnade.components.keepalived import haproxy_watch
 from colonnade.components.local_proxy import CONFIG, DRAINED, worker_drains
 from colonnade.components.shared.haproxy_admin import Backend, Member, nothing_in_flight_anywhere
 from colonnade.design import design
@@ -316,10 +317,10 @@ def after_boot(place: Place) -> str:
 
 
 def test_a_balancer_that_is_kept_out_fails_its_own_check() -> None:
-    settings = file_of(designed("guestbook"), "lb1", str(Path(CHECK).with_name("settings")))
+    settings = file_of(designed("guestbook"), "lb1", f"{haproxy_watch.PROGRAM}.json")
     layout = designed("guestbook").layout
     (drain,) = drains_of(layout, example("guestbook").by_name["lb1"])
-    assert f"DRAINED={drain.is_drained.removeprefix('test -e ')}\n" in settings
+    assert drain.is_drained == f"test -e {json.loads(settings)['drained_file']}"
 
 
 @pytest.mark.parametrize(("requests", "status"), [(0, 0), (1, 1)])

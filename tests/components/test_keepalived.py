@@ -13,12 +13,13 @@ from threading import Thread
 
 import pytest
 
-from colonnade.components.keepalived import CHECK, CONFIG, ON_RELEASE, others, priority
+from colonnade.components.keepalived import CONFIG, ON_RELEASE, haproxy_watch, others, priority
 from colonnade.components.keepalived.moved_connections import MovedConnections, moved_connections
 from colonnade.components.keepalived.options import MoverOptions
 from colonnade.design import lay_out
 from colonnade.model.resources import File
 from colonnade.model.site import Role, Server, Site, VirtualAddress
+from colonnade.onhost.programs.keepalived.watch_haproxy import is_healthy, may_hold_addresses
 from tests.sites import (
     NAMES,
     VAULT,
@@ -149,21 +150,22 @@ def test_an_address_of_another_family_moves_with_advertisements_that_do_not_name
         (500, "web1", False),
     ],
 )
-def test_a_balancer_that_hears_nobody_gives_its_address_up(tmp_path: Path, status: int, heard: str, well: bool) -> None:
+def test_a_balancer_that_hears_nobody_gives_its_address_up(tmp_path, monkeypatch, status, heard, well):
     address = example("guestbook").by_name[heard].address if heard else "none"
     (tmp_path / "ping").write_text(f'#!/bin/sh\n[ "$3" = {address} ]\n')
     (tmp_path / "ping").chmod(0o755)
     with socket.create_server(("127.0.0.1", 0)) as haproxy:
         answering = Thread(target=answer, args=(haproxy, status), daemon=True)
         answering.start()
-        program = install_program(designed("guestbook"), "lb1", CHECK, tmp_path)
-        script = program.read_text().replace("8405", str(haproxy.getsockname()[1]))
-        # The others are asked when the first has answered already.
-        program.write_text(script.replace("null &", "null & /bin/sleep 0.05"))
-        sourced = ["/bin/bash", "-c", '. "$0"', str(program)]
-        ended = subprocess.run(sourced, env={"PATH": str(tmp_path)}, check=False, timeout=60)
+        settings = json.loads(file_of(designed("guestbook"), "lb1", f"{haproxy_watch.PROGRAM}.json"))
+        monkeypatch.setenv("PATH", str(tmp_path))
+        assert may_hold_addresses(settings | {"alive_port": haproxy.getsockname()[1]}) is well
         answering.join(10)
-    assert (ended.returncode == 0) is well
+
+
+@pytest.mark.parametrize(("line", "healthy"), [(b"HTTP/1.1 200 OK", True), (b"HTTP/1.1 500 ", False), (b"", False)])
+def test_only_status_503_is_a_reason_to_ping(line, healthy):
+    assert is_healthy(line, lambda: pytest.fail("it pings")) is healthy
 
 
 def test_nobody_gives_up_an_address_for_want_of_one_other_server() -> None:

@@ -24,7 +24,6 @@ from colonnade.components.shared.haproxy_admin import (
 from colonnade.components.shared.programs import json_settings, python_program, shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.timeouts import HAPROXY_ANSWER, HAPROXY_ANSWER_WITH_MOVER
-from colonnade.model import recovery
 from colonnade.model.component import Component
 from colonnade.model.drain import Drain
 from colonnade.model.fault import Fault
@@ -37,7 +36,6 @@ from colonnade.onhost.programs.keepalived import close_connections, on_release
 
 PROGRAMS = "/etc/keepalived"
 CONFIG = f"{PROGRAMS}/keepalived.conf"
-CHECK = f"{PROGRAMS}/haproxy-alive"
 ON_RELEASE = f"{PROGRAMS}/on-release"
 ANNOUNCE = f"{PROGRAMS}/announce"
 DROP_IN = "/etc/systemd/system/keepalived.service.d/50-colonnade.conf"
@@ -108,21 +106,15 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         yield Package(name)
     yield User("keepalived_script")
     yield Directory(FOLDER)
-    neighbours = " ".join(other.address for other in others(layout, server))
     settings: dict[str, str | int] = {
-        "DRAINED": HANDED_OVER,
-        "NEIGHBOURS": neighbours,
-        "LOST_SERVERS": recovery.LOST,
-        "ANSWER_SECONDS": HAPROXY_ANSWER_WITH_MOVER if is_moved_by_provider(site) else HAPROXY_ANSWER,
         "MARK": MARK,
         "TABLE": TABLE,
-        "LOST": haproxy_watch.LOST,
         # The on-release of 0.4.0 is a script that reads these three for each change, until keepalived reloads.
         "SLOW": latency_watch.SLOW,
         "RELEASED": f"{PROGRAMS}/{released}",
         "ADDRESSES": " ".join(vip.address for vip in site.vips),
     }
-    names = ["haproxy-alive", "watch-haproxy"]
+    names = []
     yield from on_release_files(site, f"{PROGRAMS}/{released}")
     if is_moved_by_provider(site):
         yield File(f"{PROGRAMS}/{released}.json", json_settings(close_connections.Settings(haproxy=BALANCER)))
@@ -130,8 +122,9 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     else:
         names.append(released)
     yield from shell_programs("keepalived", PROGRAMS, *names, **settings)
-    if peers:
-        yield from haproxy_watch.resources()
+    seconds = HAPROXY_ANSWER_WITH_MOVER if is_moved_by_provider(site) else HAPROXY_ANSWER
+    neighbours = [other.address for other in others(layout, server)]
+    yield from haproxy_watch.resources(HANDED_OVER, seconds, neighbours, has_peers=bool(peers))
     if is_latency_watched(site):
         yield from latency_watch.resources(site, server)
     yield File(CONFIG, text, check="keepalived -t -f {path}")
