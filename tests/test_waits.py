@@ -31,7 +31,6 @@ WITHOUT_DEADLINE = {
     "app/stopping.py:stop_unit": ("each unit has TimeoutStopSec", "a job's unit has TimeoutStartSec too"),
     "base/unreachable-mirrors.sh": "each download has a timeout",
     "custom_domains/serve_domains.py:main": DAEMON,
-    "etcd/hashes.sh": "each request has a timeout",
     "keepalived/keep-connections.sh": "serves connections for as long as they are open",
     "keepalived/mover.py:main": DAEMON,
     "keepalived/watch_haproxy.py:main": DAEMON,

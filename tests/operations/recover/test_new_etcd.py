@@ -8,7 +8,7 @@ from base64 import b64encode
 
 import pytest
 
-from colonnade.components.etcd.hashes import compare_hashes, hashes_command, read_hashes
+from colonnade.components.etcd.hashes import TLS, compare_hashes, hashes_command, read_hashes
 from colonnade.components.shared.programs import python_program
 from colonnade.components.shared.programs import script as script_text
 from colonnade.model.diagnostic import Answer
@@ -36,6 +36,7 @@ class Members:
             f"-out /etc/crt -addext subjectAltName={names}; chmod 644 /etc/key; chown etcd /var/lib/etcd"
         )
         tls = "CA=/etc/crt CERTIFICATE=/etc/crt KEY=/etc/key"
+        server.run(f"mkdir -p {TLS}; cd {TLS}; cp /etc/crt ca.crt; cp /etc/crt server.crt; cp /etc/key server.key")
         server.write(ASK, script_text("etcd", "ask.sh"))
         server.write("/etc/colonnade/etcd/settings", tls)
         for name in ADDRESSES:

@@ -8,7 +8,9 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from colonnade.components.etcd.api import compare_hashes
+from colonnade.onhost.lib.etcd import OUT_OF_RANGE
 from colonnade.onhost.lib.wal import Lineage
+from colonnade.onhost.steps.etcd_hashes import read_hashes
 from colonnade.operations.recover.promotion import (
     SKIPPED_TIMELINES,
     Archive,
@@ -79,7 +81,20 @@ def test_the_loss_has_a_time_and_says_what_cannot_be_reached():
     assert "the time is unknown" in describe_loss(replace(promotion, end=replace(own.end, commit=None)), NOON)
 
 
+def test_members_of_etcd_are_hashed_at_the_newest_revision_or_at_their_own_if_they_lack_it():
+    revisions = {"newest": 9, "behind": 8, "silent": 0}
+
+    def ask(name, path, request):
+        if request.get("revision", 0) > revisions[name]:
+            return {"code": OUT_OF_RANGE}
+        return {"header": {"revision": str(revisions[name])}, "asked": request} if revisions[name] else {}
+
+    hashes = read_hashes(revisions, ask)
+    assert {name: answer["asked"] for name, answer in hashes.items()} == {"newest": {"revision": 9}, "behind": {}}
+    assert read_hashes(["silent"], ask) == {}
+
+
 def test_a_member_of_etcd_that_has_just_compacted_is_not_called_divergent():
-    line = '{} [{{"HashKV": {{"hash": {}, "compact_revision": {}}}}}]'.format
+    line = '{} {{"hash": {}, "compact_revision": "{}"}}'.format
     comparison = compare_hashes("\n".join([line("a", 1, 100), line("b", 2, 200), line("c", 1, 100)]))
     assert (comparison.compared, comparison.divergent) == (("a", "c"), ())

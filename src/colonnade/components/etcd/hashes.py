@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import json
+import shlex
 from collections import defaultdict
 from collections.abc import Iterable
 from dataclasses import dataclass
 
 from colonnade.model.diagnostic import Answer, Problem
-from colonnade.model.scripts import shell_script
+from colonnade.model.step_programs import step_command
+from colonnade.onhost.steps.etcd_hashes import print_hashes
 
 ASK = "/etc/colonnade/etcd/ask"
+TLS = "/etc/colonnade/tls/etcd"
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,8 +37,8 @@ class Comparison:
 
 def hashes_command(urls: dict[str, str]) -> str:
     """Returns a command with which one member asks all for their hashes. `urls` has their client URLs by name."""
-    members = " ".join(f"{name}={url}" for name, url in urls.items())
-    return shell_script("components/etcd", "hashes", ASK=ASK, MEMBERS=members)
+    members = (f"{name}={url}" for name, url in urls.items())
+    return f"{step_command(print_hashes)} {shlex.join([TLS, *members])}"
 
 
 def compare_hashes(text: str) -> Comparison:
@@ -47,8 +50,8 @@ def compare_hashes(text: str) -> Comparison:
     by_compaction: dict[int, dict[str, int]] = defaultdict(dict)
     for line in sorted(filter(None, text.splitlines())):
         name, _, answer = line.partition(" ")
-        hashed = json.loads(answer)[0]["HashKV"]
-        by_compaction[hashed.get("compact_revision", 0)][name] = hashed["hash"]
+        hashed = json.loads(answer)
+        by_compaction[int(hashed.get("compact_revision", 0))][name] = hashed.get("hash", 0)
     groups: dict[int, list[str]] = defaultdict(list)
     for name, value in max(by_compaction.values(), key=len, default={}).items():
         groups[value].append(name)
