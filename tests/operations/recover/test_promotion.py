@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import subprocess
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
@@ -11,6 +12,7 @@ from colonnade.components.etcd.api import compare_hashes
 from colonnade.onhost.lib.etcd import OUT_OF_RANGE
 from colonnade.onhost.lib.wal import Lineage
 from colonnade.onhost.steps.etcd_hashes import read_hashes
+from colonnade.onhost.steps.fetch_archived import FAILED, FETCHED, MISSING, search
 from colonnade.operations.recover.promotion import (
     SKIPPED_TIMELINES,
     Archive,
@@ -22,6 +24,7 @@ from colonnade.operations.recover.promotion import (
     describe_loss,
     plan_promotion,
 )
+from colonnade.operations.recover.survey import fetch_script
 from colonnade.operations.recover.wal_end import Commit, WalEnd
 
 MB16 = 1 << 24
@@ -79,6 +82,28 @@ def test_the_loss_has_a_time_and_says_what_cannot_be_reached():
         "The archive in the bucket has newer WAL, but lacks the segments or a backup that lead to it."
     )
     assert "the time is unknown" in describe_loss(replace(promotion, end=replace(own.end, commit=None)), NOON)
+
+
+@pytest.mark.parametrize(
+    ("name", "statuses", "result"),
+    [
+        ("A", {"1 A": 49, "2 A": 0}, FETCHED),
+        ("A", {"2 A.partial": 0}, FETCHED),
+        # The repository that fails may have the whole segment.
+        ("A", {"1 A": 49, "2 A.partial": 0}, FAILED),
+        ("A", {"1 A.partial": -9}, FAILED),
+        ("A", {}, MISSING),
+        ("2.history", {"1 2.history.partial": 0}, MISSING),
+    ],
+)
+def test_an_archived_file_is_missing_only_if_each_repository_says_so(name, statuses, result):
+    assert search(["1", "2"], name, lambda repository, file: statuses.get(f"{repository} {file}", 1)) == result
+
+
+@pytest.mark.parametrize(("arguments", "status"), [('"$1" "$2"', 1), ("too-few", 255)])
+def test_an_error_in_python_is_not_the_end_of_the_archive(arguments, status):
+    script = fetch_script(()).replace('"$1" "$2"', arguments)
+    assert subprocess.run(["sh", "-c", script, "fetch", "A", "file"], capture_output=True).returncode == status
 
 
 def test_members_of_etcd_are_hashed_at_the_newest_revision_or_at_their_own_if_they_lack_it():

@@ -16,7 +16,9 @@ from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.errors import UserError
 from colonnade.model.postgres import Postgres
 from colonnade.model.scripts import shell_script
+from colonnade.model.step_programs import step_command
 from colonnade.onhost.lib.wal import Lineage, history_name, number_of, parse_position, start_of, timeline_of
+from colonnade.onhost.steps.fetch_archived import FAILED, MISSING, fetch_archived
 from colonnade.operations.recover.promotion import (
     Archive,
     Backup,
@@ -45,7 +47,12 @@ Ask = Callable[[Remote, str], Awaitable[str]]
 
 
 def fetch_script(repositories: Iterable[int]) -> str:
-    return shell_script("operations/recover", "fetch-wal", STANZA=STANZA, REPOSITORIES=" ".join(map(str, repositories)))
+    """Returns a script that copies the archived file $1 to $2. It is PostgreSQL's restore_command too.
+
+    Status 1 means that no repository has the file. Any other failure, also of Python, is 255 and ends the recovery.
+    """
+    fetch = f"{step_command(fetch_archived)} {shlex.join([STANZA, ' '.join(map(str, repositories))])}"
+    return f'{fetch} "$1" "$2" || exit $(($? == {MISSING} ? 1 : {FAILED}))'
 
 
 @dataclass(frozen=True)
