@@ -1,4 +1,4 @@
-"""The decisions of `apply-dynamic` and `progress`. tests/daemons runs these programs against Patroni."""
+"""The decisions of `apply-dynamic`, `progress` and `replay`. tests/daemons runs these programs against Patroni."""
 
 import re
 from subprocess import CompletedProcess
@@ -9,6 +9,7 @@ import pytest
 from colonnade.onhost.programs.patroni import progress
 from colonnade.onhost.programs.patroni.apply_dynamic import must_commit_alone
 from colonnade.onhost.programs.patroni.progress import copied
+from colonnade.onhost.programs.patroni.replay import must_replay
 
 RECOVERING = "postgres: shop: startup recovering 0000000100000000A\0"
 
@@ -60,3 +61,11 @@ def test_progress_names_the_work_of_this_server(files, line, monkeypatch):
     monkeypatch.setattr(progress, "text_or_empty", lambda path: files.get(path, ""))
     monkeypatch.setattr(progress, "run", journal)
     assert re.fullmatch(line, progress.progress("shop", "data"))
+
+
+@pytest.mark.parametrize(
+    ("is_replica", "folder", "replays"),
+    [(True, "", True), (True, "/", True), (True, "/data", False), (False, "", False)],
+)
+def test_only_a_replica_whose_postgresql_has_ended_replays_before_patroni(is_replica, folder, replays):
+    assert must_replay("/data", folder, is_replica=is_replica) is replays

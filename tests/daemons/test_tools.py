@@ -3,17 +3,21 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 
 from colonnade.components.patroni.configuration import DYNAMIC
 from colonnade.components.patroni.drains import DRAINED, LINK, WATCH
 from colonnade.components.patroni.probes import PROGRESS
-from colonnade.components.patroni.tools import APPLY_DYNAMIC, FORGET, RESET
+from colonnade.components.patroni.tools import APPLY_DYNAMIC, FORGET, REPLAY, RESET
+from colonnade.onhost.lib.wal import parse_position
 from colonnade.onhost.steps.patroni_keys import read_patroni_keys
 from colonnade.remote.agent import COMMAND, payload
 from tests.daemons.database import STAND_INS, database
+from tests.daemons.servers import AS_POSTGRES
 from tests.lab.waiting import until
+from tests.postgres_paths import DATA
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
 
@@ -44,7 +48,19 @@ def test_each_program_reaches_its_result(root, tmp_path):
         assert replica.sql("SHOW max_locks_per_transaction") == "333"
 
         until(lambda: f'"{removed.name}"' in running.key("status"), "the slot is not listed")
+        replay = f"{AS_POSTGRES} {REPLAY}"
+        assert (primary.run(replay), removed.run(replay)) == ("", "")
+        removed.sql("SELECT pg_wal_replay_pause()")
+        position = primary.sql("CREATE TABLE received ()", "SELECT pg_current_wal_lsn()")
+        until(lambda: removed.sql(f"SELECT pg_last_wal_receive_lsn() >= '{position}'") == "t", "it lacks the WAL")
         running.crash(removed)
+        # As after a reboot: another process has the postmaster's number.
+        removed.run(f"sed -i '1s/.*/1/' {DATA}/postmaster.pid")
+        until(lambda: not removed.succeeds("pgrep -x postgres"), "PostgreSQL still runs")
+        log = removed.run(replay)
+        replayed = re.search(r"waiting for WAL to become available at (\S+)", log)
+        assert replayed and parse_position(replayed[1]) >= parse_position(position), log
+        assert log.endswith("database system is shut down")
         primary.run(f"{FORGET} {removed.name}")
         assert f'"{removed.name}"' not in running.key("status")
         assert json.loads(running.key("config")) == dynamic

@@ -13,11 +13,12 @@ from colonnade.components.shared.programs import json_settings, python_program, 
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Resource
 from colonnade.model.site import Server, apps_with_uploads, host_port
-from colonnade.onhost.programs.patroni import apply_dynamic, forget, progress, reload_tags
+from colonnade.onhost.programs.patroni import apply_dynamic, forget, progress, reload_tags, replay
 
 ROOT = "/etc/colonnade/patroni"
 APPLY_DYNAMIC = f"{ROOT}/apply-dynamic"
 FORGET = f"{ROOT}/forget"
+REPLAY = f"{ROOT}/replay"
 RESET = f"{ROOT}/reset"
 # Modules that are not named as their launcher. The leases on running sites call this path.
 MODULES = {drains.WATCH: "reload_tags"}
@@ -31,7 +32,7 @@ def cluster_files(layout: Layout, server: Server) -> Iterable[Resource]:
         module = MODULES.get(path) or path.rpartition("/")[2].replace("-", "_")
         yield File(f"{path}.json", json_settings(settings))
         yield from python_program(path, f"patroni.{module}")
-    scripts = ["before-stop", "replay", "copy-primary", "rewind"]
+    scripts = ["before-stop", "copy-primary", "rewind"]
     variables = {"DATA": layout.postgres.data, "BIN": layout.postgres.bin, "SOCKETS": SOCKETS}
     # Only where it is needed: a switchover takes longer.
     if apps_with_uploads(layout.site):
@@ -50,6 +51,7 @@ def _settings_by_program(layout: Layout, server: Server) -> dict[str, Mapping[st
         APPLY_DYNAMIC: for_apply,
         FORGET: for_forget,
         drains.WATCH: reload_tags.Settings(url=cluster["url"], ca=cluster["paths"]["ca"], drained=drains.LINK),
+        REPLAY: replay.Settings(data=layout.postgres.data, postgres=f"{layout.postgres.bin}/postgres"),
         PROGRESS: progress.Settings(site=layout.site.name, data=layout.postgres.data),
     }
 
