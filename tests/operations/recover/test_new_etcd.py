@@ -106,11 +106,14 @@ class Members:
         """Returns the survivor, and then the others. The survivor has applied a key that its log calls uncommitted."""
         survivor = next(name for name in ADDRESSES if self.ask(name, "endpoint status").split(", ")[4] == "false")
         others = [name for name in ADDRESSES if name != survivor]
+        # Each commit now waits for the survivor, which so writes an entry before it learns of the entry's commit.
+        leader = self.leader()
+        self.stop(*(name for name in others if name != leader))
         for key in ("/service/shop/leader old", "/service/shop/sync old", "/last write"):
             self.ask(survivor, f"put {key}")
         # etcd writes its database every 100 ms.
         self.server.run("sleep 1")
-        self.stop(survivor, *others)
+        self.stop(survivor, leader)
         return survivor, *others
 
     def new_cluster_script(self, name, *, fails=False):
