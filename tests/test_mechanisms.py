@@ -194,3 +194,29 @@ def test_servers_replace_files_with_write_atomically():
     assert writes_and_renames('def save():\n open("a.new", "w").write("")\n os.replace("a.new", "a")')
     files = (path for path in SOURCE.glob("onhost/**/*.py") if writes_and_renames(path.read_text()))
     assert {str(path.relative_to(SOURCE)) for path in files} == set(OWN_WRITES)
+
+
+CONDITION = re.compile(r"(?m)(?:^|[;|&(!]) *(?:if|elif|case|until|while(?! (?:IFS=\S* )?read)|\[\[?) ")
+IN_DESIGN = "docs/design/engine.md has the reason"
+BRANCHING_SCRIPTS = {
+    "database-disk": "only reads",
+    "keep-connections": "a fixed sequence, and a wait",
+    "needs-reboot": "only reads",
+    "old-copies": "only reads",
+    "read-dump": "its variables choose a pipeline",
+    "rehearse-app": "a fixed sequence, and a wait",
+    "rewind": IN_DESIGN,
+    "set-haproxy-servers": IN_DESIGN,
+    "unfinished": "prints marks, and runs each lease",
+    "unfinished-changes": "only reads",
+}
+
+
+def branches(script: str) -> bool:
+    return len(CONDITION.findall(re.sub(r"(?m)^ *#.*", "", script))) >= 3
+
+
+def test_a_script_with_three_conditions_is_python_or_has_a_reason():
+    assert branches("[ -e a ] || exit\nuntil ready; do\n    case $1 in b) exit ;; esac\ndone")
+    assert not branches("# if a; if b\n[ -e a ] || [ -e b ]\nls | while read -r name; do rm $name; done")
+    assert sorted(path.stem for path in SOURCE.rglob("*.sh") if branches(path.read_text())) == list(BRANCHING_SCRIPTS)
