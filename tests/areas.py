@@ -212,7 +212,9 @@ AREAS = {
         _in("failover_model", "every_order reads") + _in("components", "mover"),
         "onhost/programs/patroni/failover.py",
     ),
-    "networks": Area(_in("lab", "networks mover"), "components/keepalived spec/checks/networks"),
+    "networks": Area(
+        _in("daemons", "haproxy_watch") + _in("lab", "networks mover"), "components/keepalived spec/checks/networks"
+    ),
     "limits": Area(
         _in("lab", "small_server"),
         "components/shared/sizing components/shared/postgres/memory design/limits design/memory_budget",
@@ -239,7 +241,7 @@ AREAS = {
     "patience": Area("lab/patience", "components/shared/timeouts lab/rough drill/undisturbed"),
     "power": Area(
         _in("lab/disasters", "power_cuts restore"),
-        "components/patroni/programs/replay operations/opening/unfinished_restore operations/restore/restore.py",
+        "onhost/programs/patroni/replay operations/opening/unfinished_restore operations/restore/restore.py",
     ),
     "programs": Area("lab/programs", "components/databases onhost/programs/databases/apply_roles"),
     "promotion": Area(
@@ -268,8 +270,8 @@ AREAS = {
     ),
     "recovery": Area(
         _in("operations/recover", "new_etcd replay patroni") + _in("lab/disasters", "recover_from_bucket"),
-        "operations/recover components/etcd/hashes components/etcd/scripts onhost/steps/replay_wal "
-        "onhost/steps/new_etcd onhost/lib/wal",
+        "operations/recover components/etcd/hashes onhost/steps/etcd_hashes onhost/steps/replay_wal "
+        "onhost/steps/new_etcd onhost/steps/fetch_archived onhost/lib/wal",
     ),
     "renaming": Area("lab/renaming", "apply/stored_data */delete_data operations/unused_data spec/checks/app_names"),
     "restores": Area(
