@@ -48,6 +48,7 @@ WITHOUT_DEADLINE = {
     "onhost/steps/relay.py:run": "ends after SILENCE",
     "onhost/steps/run_attached.py:run_attached": "ends with the operator's command or connection",
     "standby/standby_watch.py:main": DAEMON,
+    "statements/statements.py:main": DAEMON,
     "onhost/steps/trace_unit.py:run_traced": "ends with the traced program, or with the operator's connection",
     "patroni/apply_dynamic.py:restart": "its task has a time limit",
     "patroni/hang_detector.py:main": DAEMON,
