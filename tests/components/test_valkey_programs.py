@@ -4,6 +4,7 @@ import pytest
 
 from colonnade.onhost.programs.valkey.find_primary import has_current_replica, newest_primary
 from colonnade.onhost.programs.valkey.keep_sentinel_state import with_state
+from colonnade.onhost.programs.valkey.reload import is_applied, transaction
 from colonnade.onhost.steps.cache_hand_over import is_replica_behind
 
 
@@ -36,3 +37,9 @@ def test_sentinel_keeps_what_it_has_learned_of_the_apps_that_remain():
 def test_a_switchover_waits_for_each_replica_that_is_online(state, offset, is_behind):
     now = f"slave0:ip=b,port=1,state={state},offset={offset},lag=0\nmaster_repl_offset:114\n"
     assert is_replica_behind("master_repl_offset:100\n", now) is is_behind
+
+
+def test_a_reload_is_one_transaction_that_counts_only_if_all_of_it_succeeds():
+    assert transaction('# a comment\nhz 5\nevents ""\n') == 'MULTI\nACL LOAD\nCONFIG SET hz 5 events ""\nEXEC\n'
+    assert is_applied("OK\nQUEUED\nQUEUED\nOK\nOK\n")
+    assert not any(map(is_applied, ("", "OK\nQUEUED\nQUEUED\nOK\nERR CONFIG SET failed\n")))

@@ -80,6 +80,14 @@ def test_the_cache_hands_over_restarts_and_goes_on_alone(root, tmp_path, monkeyp
         assert first.name == "a"
         first.run(f"{ASK} web SET key kept")
 
+        # A reload applies the settings. If Valkey refuses a setting, the reload has systemd restart Valkey.
+        live = f"{ROOT}/apps/web/live.conf"
+        first.run("ln -s /bin/echo /usr/local/bin/systemctl")
+        killed = first.run(f"sed -i 's/^hz .*/hz often/' {live}; {ROOT}/reload web")
+        assert killed == "kill --kill-whom=main valkey-server@web.service"
+        assert first.run(f"sed -i 's/^hz .*/hz 7/' {live}; {ROOT}/reload web") == ""
+        assert first.run(f"rm /usr/local/bin/systemctl; {ASK} web CONFIG GET hz").split() == ["hz", "7"]
+
         for member in (started["b"], first):
             assert is_primary(first)
             answer = member.run(COMMAND, payload(hand_over_caches, member.address, ["web"]))

@@ -9,7 +9,7 @@ from functools import partial
 
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults, frozen, killed, starved, stopped
 from colonnade.components.shared.journals import RESTARTS
-from colonnade.components.shared.programs import json_settings, python_program, script
+from colonnade.components.shared.programs import json_settings, python_program
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.components.valkey import instance, users
@@ -46,6 +46,7 @@ WITHOUT_MAJORITY = f"{ROOT}/without-majority"
 PROGRAMS = {
     f"{ROOT}/keep-sentinel-state": "keep_sentinel_state",
     f"{ROOT}/find-primary": "find_primary",
+    f"{ROOT}/reload": "reload",
     FORGET: "forget_peers",
     GUARD: "guard_password",
     WITHOUT_MAJORITY: "without_majority",
@@ -140,7 +141,6 @@ def _files(layout: Layout, server: Server) -> Iterable[File]:
         "passwords": {app.name: password(users.purpose(app, users.OPERATOR)) for app in site.apps},
     }
     yield File(f"{GUARD}.json", json_settings(guard), mode=0o600, secret=True)
-    yield File(f"{ROOT}/reload", script("valkey", "reload.sh"), mode=0o755)
     only_server = None if has_sentinels(site) else ONLY_SERVER
     for path in (DROP_IN, SENTINEL_DROP_IN, GUARD_UNIT):
         yield File(path, render("valkey", path, state=STATE, program=GUARD, only_server=only_server))
