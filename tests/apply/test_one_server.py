@@ -10,7 +10,8 @@ from colonnade.apply.plan import NO_OTHER_SERVER, make_plan
 from colonnade.apply.preconditions import require_same_addresses, require_voters_stay
 from colonnade.components.valkey import SENTINEL_DROP_IN
 from colonnade.errors import UserError
-from colonnade.model.plan import RETIRE
+from colonnade.model.plan import PREPARE, RETIRE
+from colonnade.model.recovery import FIRST_CACHE
 from colonnade.model.site import Role
 from tests.apply.machine import Machine
 from tests.apply.world import applied, carry_out, machines, read
@@ -55,9 +56,16 @@ def test_the_sentinel_of_an_earlier_release_is_stopped_last():
     assert change.effect.startswith("none")
 
 
-def test_the_only_cache_stays_the_first():
-    with pytest.raises(UserError, match="a: has the only copy of the cache, and c would become the primary"):
-        require_voters_stay(replace(THREE, servers=THREE.servers[::-1]), read(one_server()))
+def test_all_sentinels_learn_which_server_has_the_cache_whatever_the_order_of_the_spec():
+    design = design_of(replace(THREE, servers=THREE.servers[::-1]))
+    world = {**one_server(), **{name: Machine(design.servers[name]) for name in "bc"}}
+    plan = make_plan(design, read(world))
+    steps = {(c.server, c.component, c.step.get("text")) for c in plan.changes if c.target == FIRST_CACHE}
+    address = ONE.servers[0].address
+    assert steps == {(name, *step) for name in "abc" for step in ((PREPARE, address), (RETIRE, None))}
+    world["a"].design = design.servers["a"]
+    carry_out(plan, world)
+    assert not [c for c in make_plan(design, read(world)).changes if c.target == FIRST_CACHE]
 
 
 def test_a_restart_is_announced_as_an_interruption():

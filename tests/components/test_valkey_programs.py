@@ -27,8 +27,8 @@ def test_sentinel_keeps_what_it_has_learned_of_the_apps_that_remain():
     managed = "port 0\nsentinel monitor web a 6379 2\nsentinel monitor new a 6380 2\n"
     learned = "sentinel myid 7\nsentinel config-epoch web 4\nsentinel known-replica web a 6379\n"
     state = f"port 1\nsentinel monitor web b 6379 1\n{learned}sentinel monitor old c 1 1\nsentinel config-epoch old 1\n"
-    assert with_state(managed, state) == managed.replace("web a", "web b") + learned
-    assert with_state(managed, "") == managed
+    assert with_state(managed, state, "a") == managed.replace("web a", "web b") + learned
+    assert with_state(managed, "", "c") == managed.replace(" a ", " c ")
 
 
 @pytest.mark.parametrize(

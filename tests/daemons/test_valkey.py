@@ -8,7 +8,7 @@ import pytest
 
 from colonnade.components.valkey import FORGET, STATE, WITHOUT_MAJORITY
 from colonnade.components.valkey.instance import GUARD
-from colonnade.model.recovery import LOST
+from colonnade.model.recovery import FIRST_CACHE, LOST, ONLY_SERVER
 from colonnade.onhost.lib.valkey import ASK, ASK_SENTINEL, ROOT
 from colonnade.onhost.steps.cache_hand_over import hand_over_caches
 from colonnade.remote.agent import COMMAND, payload
@@ -20,10 +20,14 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
 
 def start(server):
     """Starts Sentinel and Valkey as their units do."""
+    start_sentinel(server)
+    start_valkey(server)
+
+
+def start_sentinel(server):
     server.run(f"mkdir -p /run/valkey-web; {ROOT}/keep-sentinel-state")
     server.start("sentinel", f"{account('valkey')} valkey-sentinel {STATE}/sentinel.conf")
     until(lambda: server.succeeds(f"{ASK_SENTINEL} PING"), "Sentinel is silent")
-    start_valkey(server)
 
 
 def start_valkey(server):
@@ -128,3 +132,20 @@ def test_the_cache_hands_over_restarts_and_goes_on_alone(root, tmp_path, monkeyp
         survivor.run(f"rm {LOST}; {WITHOUT_MAJORITY}")
         assert survivor.run(f"{ASK} web CONFIG GET min-replicas-to-write").split()[1] == "1"
         assert [member.log("guard") for member in members] == [""] * 3
+
+
+def test_the_only_cache_stays_the_primary_when_empty_servers_are_listed_first(root, tmp_path, monkeypatch):
+    monkeypatch.setattr(servers, "COMPONENTS", (*servers.COMPONENTS, "valkey"))
+    with servers.containers(root, servers.designed_site(tmp_path, "abc")) as started:
+        members, only = list(started.values()), started["c"]
+        for member in members:
+            member.run(f"printf {only.address} >{FIRST_CACHE}")
+            member.start("guard", f"{GUARD} web")
+        only.run(f"mkdir -p /run/valkey-web; touch {ONLY_SERVER}")
+        start_valkey(only)
+        assert only.run(f"{ASK} web SET key kept") == "OK"
+        start(started["a"])
+        start(started["b"])
+        start_sentinel(only)
+        assert await_primary(members) == only
+        assert [member.run(f"{ASK} web GET key") for member in members] == ["kept"] * 3

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from colonnade.components.valkey.api import WITHOUT_MAJORITY
 from colonnade.model.actual import Actual
 from colonnade.model.plan import PREPARE, RETIRE, Change
-from colonnade.model.recovery import HAS_DATABASE, LOST, ONLY_SERVER
+from colonnade.model.recovery import FIRST_CACHE, HAS_DATABASE, LOST, ONLY_SERVER
 from colonnade.model.site import Role, Site
 from colonnade.onhost.steps.plan_steps import SetMarker
 
@@ -28,6 +28,21 @@ def marker_changes(site: Site, actual: Mapping[str, Actual]) -> Iterator[Change]
                 then = WITHOUT_MAJORITY if server.has(Role.CACHE) else None
                 step = {"op": "marker", "path": path, "present": False, "then": then}
                 yield Change(server.name, RETIRE, "remove", path, "none, all servers are there", step=step)
+    yield from _first_cache(site, actual)
+
+
+def _first_cache(site: Site, actual: Mapping[str, Actual]) -> Iterator[Change]:
+    """Tells the Sentinels of a growing site which server has the data. The spec may list an empty server first."""
+    caches = [server for server in site.with_role(Role.CACHE) if server.name in actual]
+    grown = [server for server in caches if ONLY_SERVER in actual[server.name].markers and len(site.servers) > 1]
+    for server in caches:
+        is_marked = FIRST_CACHE in actual[server.name].markers
+        if grown and not is_marked:
+            step = SetMarker(op="marker", path=FIRST_CACHE, present=True, then=None, text=grown[0].address)
+            yield Change(server.name, PREPARE, "add", FIRST_CACHE, step=step)
+        if (grown or is_marked) and all(member.name in actual for member in site.servers):
+            step = SetMarker(op="marker", path=FIRST_CACHE, present=False, then=None)
+            yield Change(server.name, RETIRE, "remove", FIRST_CACHE, "none, all servers are there", step=step)
 
 
 def has_had_database(actual: Mapping[str, Actual]) -> bool:

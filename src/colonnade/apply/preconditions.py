@@ -48,10 +48,6 @@ def require_voters_stay(site: Site, actual: Mapping[str, Actual]) -> None:
         if only.name not in (server.name for server in site.with_role(role)):
             problem = f"has the only copy of {role}'s data, and would lose that role; nothing was changed"
             raise UserError(only.name, problem, "grow to three first, and move roles afterwards: colonnade scale all=3")
-        # New Sentinels take the first member for the primary, and it would be empty.
-        if role is Role.CACHE and (first := site.with_role(role)[0]).name != only.name:
-            problem = f"has the only copy of the cache, and {first.name} would become the primary; nothing was changed"
-            raise UserError(only.name, problem, f"list {only.name} first in [servers] until the site has grown")
 
 
 def require_no_removals(site: Site, actual: Mapping[str, Actual], removals: Sequence[Removal]) -> None:

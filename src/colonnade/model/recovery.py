@@ -10,9 +10,11 @@ LOST = "/etc/colonnade/lost-servers"
 """Names of the servers that `recover` has given up. With it, a load balancer and the cache serve without a majority."""
 ONLY_SERVER = "/etc/colonnade/only-server"
 """On the only server of a site, until others have joined. With it, the cache serves without a replica."""
+FIRST_CACHE = "/etc/colonnade/first-cache"
+"""On cache servers while a site of one server grows. It has that server's address, whose cache stays the primary."""
 UNFINISHED_RESTORE = "/etc/colonnade/unfinished-restore"
 """On database servers while a restore replaces their data. It has the command that finishes the restore."""
 UNFINISHED_RECOVERY = "/etc/systemd/system/patroni.service.d/90-unfinished-recovery.conf"
 """On database servers while `recover` promotes one of them. With it, Patroni does not start."""
-MARKERS = (HAS_DATABASE, LOST, ONLY_SERVER, STANDS_BY, TAKEOVER)
+MARKERS = (FIRST_CACHE, HAS_DATABASE, LOST, ONLY_SERVER, STANDS_BY, TAKEOVER)
 """What an apply looks for."""

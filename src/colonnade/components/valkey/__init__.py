@@ -31,7 +31,7 @@ from colonnade.model.fault import Fault
 from colonnade.model.journal import Journal
 from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.probe import Reading, Status
-from colonnade.model.recovery import LOST, ONLY_SERVER
+from colonnade.model.recovery import FIRST_CACHE, LOST, ONLY_SERVER
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
 from colonnade.model.site import Role, Server, Site
 from colonnade.onhost.lib.valkey import ASK, ASK_SENTINEL, ROOT
@@ -129,6 +129,7 @@ def _files(layout: Layout, server: Server) -> Iterable[File]:
         "data": DATA,
         "lost": LOST,
         "only_server": ONLY_SERVER,
+        "first_cache": FIRST_CACHE,
     }
     yield File(f"{ROOT}/settings.json", json_settings(settings))
     for path, program in PROGRAMS.items():

@@ -219,10 +219,10 @@ def run_task(step: plan.RunTask, manifest: Document) -> None:
 
 
 def set_marker(step: plan.SetMarker) -> None:
-    """Makes or removes an empty file that says something by being there, and runs the program that acts on it."""
+    """Makes or removes a file that says something by being there, and runs the program that acts on it."""
     if step["present"]:
         os.makedirs(os.path.dirname(step["path"]), exist_ok=True)
-        write_atomically(step["path"], b"")
+        write_atomically(step["path"], step.get("text", "").encode())
     else:
         discard([step["path"]])
     if step["then"]:

@@ -147,6 +147,7 @@ class SetMarker(TypedDict):
     present: bool
     then: str | None
     """A program that acts on the marker."""
+    text: NotRequired[str]
 
 
 class RememberServers(TypedDict):

@@ -15,6 +15,7 @@ from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.valkey import ask_sentinel, has_begun_failover, parse_instances
 from colonnade.onhost.programs.valkey.settings import (
     Settings,
+    first_primary,
     load_settings,
     read_config,
     value_of,
@@ -48,7 +49,7 @@ def find_primary(settings: Settings, app: str) -> str:
         time.sleep(0.2)
     else:
         # No Sentinel answers: this is the first start of the site.
-        return settings["members"][0]
+        return first_primary(settings)
     # A primary that has crashed is back within a second, unless it has much to load. Then its replicas would copy it
     # all, too.
     if (

@@ -11,20 +11,24 @@ from contextlib import suppress
 
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.own_files import beside_launcher
-from colonnade.onhost.programs.valkey.settings import load_settings
+from colonnade.onhost.programs.valkey.settings import first_primary, load_settings
 
 
 def main() -> None:
-    path, state = f"{load_settings()['state']}/sentinel.conf", ""
+    settings = load_settings()
+    path, state = f"{settings['state']}/sentinel.conf", ""
     with suppress(FileNotFoundError), open(path, errors="replace") as file:
         state = file.read()
     with open(beside_launcher("sentinel.conf")) as file:
-        write_atomically(path, with_state(file.read(), state), 0o600)
+        write_atomically(path, with_state(file.read(), state, first_primary(settings)), 0o600)
     shutil.chown(path, "valkey", "valkey")
 
 
-def with_state(managed: str, state: str) -> str:
-    """Returns the managed file with what Sentinel has learned: its ID, and each app's primary, epochs and peers."""
+def with_state(managed: str, state: str, first: str) -> str:
+    """Returns the managed file with what Sentinel has learned: its ID, and each app's primary, epochs and peers.
+
+    `first` is the primary of the apps that Sentinel does not know yet.
+    """
     primaries, own, learned = dict[str, str](), list[str](), defaultdict[str, list[str]](list)
     for line in state.splitlines():
         match line.split():
@@ -37,8 +41,8 @@ def with_state(managed: str, state: str) -> str:
     lines, of_apps = list[str](), list[str]()
     for line in managed.splitlines():
         match line.split():
-            case ["sentinel", "monitor", app, address, *rest]:
-                lines.append(" ".join(["sentinel", "monitor", app, primaries.get(app, address), *rest]))
+            case ["sentinel", "monitor", app, _, *rest]:
+                lines.append(" ".join(["sentinel", "monitor", app, primaries.get(app, first), *rest]))
                 of_apps += learned[app]
             case _:
                 lines.append(line)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from contextlib import suppress
 from typing import TypedDict
 
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
@@ -20,11 +21,20 @@ class Settings(TypedDict):
     """A file that exists while the site goes on without a majority of its servers."""
     only_server: str
     """A file that exists while the site has one server."""
+    first_cache: str
+    """A file with that server's address, while the site grows."""
 
 
 def load_settings() -> Settings:
     settings: Settings = read_settings(beside_launcher("settings.json"))
     return settings
+
+
+def first_primary(settings: Settings) -> str:
+    """Returns the address of the primary of a cache that no Sentinel knows yet."""
+    with suppress(FileNotFoundError), open(settings["first_cache"]) as file:
+        return file.read().strip()
+    return settings["members"][0]
 
 
 def writes_without_replica(settings: Settings) -> bool:
