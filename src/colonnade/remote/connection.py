@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import shlex
 from collections.abc import AsyncGenerator, AsyncIterator, Callable, Iterator
-from contextlib import AsyncExitStack, asynccontextmanager
+from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
@@ -13,6 +13,7 @@ from typing import NamedTuple
 from colonnade.errors import UserError
 from colonnade.model.deploy_key import COMMAND
 from colonnade.model.site import Access, Server
+from colonnade.remote.channels import Channels, Process
 from colonnade.remote.login import log_in, unreachable
 from colonnade.remote.ssh_library import asyncssh
 
@@ -20,8 +21,6 @@ PIECE = 256 << 10
 AGAIN = "run the command again"
 
 
-# A command that runs, and its pipes.
-Process = asyncssh.SSHClientProcess[bytes]
 # What a connection raises when it ends under its user.
 LOST = (OSError, asyncssh.Error)
 
@@ -79,6 +78,7 @@ class Remote:
     connection: asyncssh.SSHClientConnection
     sudo: bool
     _idle: dict[str, list[AgentProcess]] = field(default_factory=dict, repr=False)
+    _channels: Channels | None = field(default=None, repr=False)
 
     async def is_alive(self) -> bool:
         """Return whether the server answers over this connection. After a computer's sleep it only seems to be open."""
@@ -88,8 +88,13 @@ class Remote:
             return False
 
     def replace_connection(self, connection: asyncssh.SSHClientConnection) -> None:
-        self.connection = connection
+        self.connection, self._channels = connection, None
         self._idle.clear()
+
+    async def start(self, command: str) -> Process:
+        """Starts what `command` or `shell` has returned."""
+        self._channels = self._channels or Channels(self.connection)
+        return await self._channels.start(command)
 
     def command(self, words: str) -> str:
         """The words as root's own shell would read them: sudo alone would take one command, without `cd` and `&&`."""
@@ -112,14 +117,17 @@ class Remote:
 
     async def run(self, words: str, stdin: bytes = b"") -> Result:
         """As `require`, for a caller to whom a failure is an answer."""
-        # asyncssh leaves standard input open where there is nothing to put in: who reads it would wait for ever.
-        options = {"input": stdin} if stdin else {"stdin": asyncssh.DEVNULL}
-        done = await self.connection.run(self.shell(words), encoding=None, **options)
+        process = await self.start(self.shell(words))
+        # The command may have ended without its input.
+        with suppress(BrokenPipeError):
+            process.stdin.write(stdin)
+        process.stdin.write_eof()
+        done = await process.wait()
         return Result(_status(done), _bytes(done.stdout), _bytes(done.stderr))
 
     async def stream(self, words: str, stdin: bytes, line: Callable[[bytes], None]) -> tuple[int, bytes]:
         """Calls `line` for each line of standard output as it comes; exit status and standard error."""
-        async with self.connection.create_process(self.command(words), encoding=None) as process:
+        async with await self.start(self.command(words)) as process:
             process.stdin.write(stdin)
             process.stdin.write_eof()
             async for received in process.stdout:
@@ -134,7 +142,7 @@ class Remote:
         """Each line of standard output as it comes; ending the loop ends the command's standard output, and with it
         any command that watches it. UserError when the command or the connection fails."""
         try:
-            async with self.connection.create_process(self.command(words), encoding=None) as process:
+            async with await self.start(self.command(words)) as process:
                 process.stdin.write_eof()
                 async for received in process.stdout:
                     if received.strip():
@@ -158,7 +166,7 @@ class Remote:
     ) -> tuple[int, bytes, bytes]:
         """Feeds some bytes, a local file or its pieces, and more bytes to a command's standard input; its status,
         output, errors."""
-        async with self.connection.create_process(self.command(words), encoding=None) as process:
+        async with await self.start(self.command(words)) as process:
             try:
                 process.stdin.write(head)
                 for piece in _pieces(source) if isinstance(source, Path) else source:
@@ -178,7 +186,7 @@ class Remote:
         self, words: str, target: Path, on_progress: Callable[[int], None], stdin: bytes = b""
     ) -> tuple[int, bytes]:
         """Writes a command's standard output to a local file; its status and errors."""
-        async with self.connection.create_process(self.command(words), encoding=None) as process:
+        async with await self.start(self.command(words)) as process:
             process.stdin.write(stdin)
             process.stdin.write_eof()
             with target.open("wb") as file:
@@ -192,7 +200,7 @@ class Remote:
     @asynccontextmanager
     async def open_process(self, words: str) -> AsyncIterator[AgentProcess]:
         """A command whose standard input stays open."""
-        async with self.connection.create_process(self.command(words), encoding=None) as process:
+        async with await self.start(self.command(words)) as process:
             yield AgentProcess(process)
 
     @asynccontextmanager
@@ -200,11 +208,7 @@ class Remote:
         """A command that answers request after request: one that has nothing to do, or a new one. A caller that is
         interrupted ends it: what it still answers would be taken for the answer to another request."""
         idle = self._idle.setdefault(words, [])
-        agent_process = (
-            idle.pop()
-            if idle
-            else AgentProcess(await self.connection.create_process(self.command(words), encoding=None))
-        )
+        agent_process = idle.pop() if idle else AgentProcess(await self.start(self.command(words)))
         try:
             yield agent_process
         except BaseException:

@@ -57,7 +57,7 @@ async def copy_release(fleet: Fleet, server: str, step: CopyRelease, what: str) 
     app, release = step["app"], step["release"]
     give = pack_script(f"{RELEASES}/{app}", release, step["parts"])
     take = unpack_script(f"{RELEASES}/{app}", release, f"{restrict_code(account(app))}; {adopt_image(account(app))}")
-    async with source.connection.create_process(source.shell(give), encoding=None) as packed:
+    async with await source.start(source.shell(give)) as packed:
         done = await target.connection.run(target.shell(take), stdin=packed.stdout, encoding=None)
         error = await packed.stderr.read()
         await packed.wait_closed()
