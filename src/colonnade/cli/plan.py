@@ -46,12 +46,15 @@ async def _plan(session: Session, output: str, exit_code: bool) -> int:
         plan = state.plan()
         await require_room(session, state, plan)
         plan, refusals = await review_data(session, state, await with_diffs(plan, state.fleet), Intent())
-        if error := await revision_error(session.site, session.vault, state.fleet):
+        error, unfinished = await asyncio.gather(
+            revision_error(session.site, session.vault, state.fleet), read_unfinished_changes(session.site, state.fleet)
+        )
+        if error:
             log(f"warning: {error}")
         if plan.changes and (error := stale_spec_error(session.loaded, state.history)):
             log(f"warning: {error}")
         warnings = await read_warnings(session, state)
-        warnings += map(str, () if state.stands_by else await read_unfinished_changes(session.site, state.fleet))
+        warnings += map(str, () if state.stands_by else unfinished)
     if not (session.loaded.is_lab or state.stands_by):
         serving = not any(change.component == "haproxy" for change in plan.changes)
         for problem in await challenge_problems(session.site, session.vault, serving=serving):

@@ -15,12 +15,12 @@ from colonnade.model.site import Role, Site
 from colonnade.onhost.steps import pausing
 from colonnade.onhost.steps.background import pause_mark
 from colonnade.operations.deploy.process_gate import LOOK_EVERY, ProcessGate, ProcessWatch, require_running
-from colonnade.operations.deploy.server_steps import AppServers, wait_for_all
+from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.detached import require_no_detached
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import Wait, waiting_for
+from colonnade.remote.waiting import Wait, wait_for_all, waiting_for
 
 
 async def maintenance(

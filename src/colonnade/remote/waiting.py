@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import re
 import weakref
-from collections.abc import Iterator, Mapping
+from collections.abc import Awaitable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from copy import copy
 from dataclasses import dataclass
@@ -135,3 +135,10 @@ def waiting_for(report: Report, where: str, what: str) -> Iterator[Waiting]:
 
 def progress_of(readings: Readings) -> dict[str, str]:
     return {name: r.facts.progress for name, own in readings.items() for r in own if r.facts.progress}
+
+
+async def wait_for_all(work: Iterable[Awaitable[object]]) -> None:
+    """Waits for all, and then raises the first error: nothing may still act on a server while the caller goes on."""
+    for failure in await asyncio.gather(*work, return_exceptions=True):
+        if isinstance(failure, BaseException):
+            raise failure

@@ -83,6 +83,22 @@ def test_an_answer_that_does_not_end_is_no_answer(world, tmp_path, monkeypatch):
     assert [type(outcome) for outcome in outcomes] == [TimeoutError, TimeoutError]
 
 
+def test_a_balancer_sends_equal_requests_two_at_a_time_and_others_at_once(monkeypatch):
+    in_flight, seen = [], []
+
+    async def exchange(address, host, path, headers, context):
+        in_flight.append(page := (path, headers["x-worker"]))
+        seen.append((in_flight.count(page), len(in_flight)))
+        await asyncio.sleep(0.01)
+        in_flight.remove(page)
+        return 200, {}
+
+    monkeypatch.setattr(https, "exchange", exchange)
+    requests = [(path, {"x-worker": worker}) for path in ("/", "/more") for worker in "ab"] * 6
+    assert https.request_pages("site.test", requests, 60) == [(200, {})] * 24
+    assert [max(counts) for counts in zip(*seen, strict=True)] == [2, 8]
+
+
 def test_a_lost_balancer_is_asked_only_once(world, tmp_path, monkeypatch):
     world.errors["lb1"] = ConnectionResetError()
     assert send(world, tmp_path, monkeypatch, "/large", rounds=3) == [Answer(200, {"x-worker": "a-1"})]

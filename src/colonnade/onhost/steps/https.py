@@ -13,13 +13,15 @@ REQUEST = "GET {path} HTTP/1.1\r\nHost: {host}\r\nUser-Agent: colonnade\r\nConne
 OWN_BALANCER = ("127.0.0.1", 443)
 PIECE = 1 << 16
 RETRY_AFTER = "retry-after"
+# So many equal requests are in flight at a time.
+VISITORS = 2
 
 Head = tuple[int, dict[str, str]]
 """The status of an answer, and its headers with their names in lower case."""
 
 
 def request_pages(host: str, requests: Sequence[tuple[str, Mapping[str, str]]], seconds: float) -> list[Head | None]:
-    """Sends each path with its headers to this server's load balancer, all at once, and reads the whole answers.
+    """Sends each path with its headers to this server's load balancer, and reads the whole answers.
 
     Returns for each request its head, or None if the answer has not ended in time. A head has only Retry-After and
     the headers that the request had too. Raises Failed for a failed connection, which says nothing about the app.
@@ -28,9 +30,15 @@ def request_pages(host: str, requests: Sequence[tuple[str, Mapping[str, str]]], 
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
 
+    turns: dict[object, asyncio.Semaphore] = {}
+
+    async def in_turn(path: str, headers: Mapping[str, str]) -> Head:
+        async with turns.setdefault((path, *headers.items()), asyncio.Semaphore(VISITORS)):
+            return await exchange(OWN_BALANCER, host, path, headers, context)
+
     async def request(path: str, headers: Mapping[str, str]) -> Head | None:
         try:
-            status, received = await asyncio.wait_for(exchange(OWN_BALANCER, host, path, headers, context), seconds)
+            status, received = await asyncio.wait_for(in_turn(path, headers), seconds)
         except TimeoutError:
             return None
         except OSError as error:

@@ -14,7 +14,7 @@ from colonnade.model.app import App
 from colonnade.model.progress import TransferProgress, silent
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.connect import Deployer, open_apps
-from colonnade.operations.deploy.fleet_state import ServerAppState
+from colonnade.operations.deploy.fleet_state import AppState, ServerAppState
 from colonnade.operations.deploy.migration import Migration
 from colonnade.operations.deploy.release_copies import save_in_bucket
 from colonnade.operations.deploy.releases import Releases
@@ -65,23 +65,30 @@ async def deploy(
     """
     started, site, built = perf_counter(), deployer.site, list(built)
     async with open_apps(deployer, "deploy", [app for app, _ in built], reachable) as all_releases:
-        surveys = [(own.servers, await own.servers.survey_of(own.servers.apps)) for own in all_releases]
+        app_states = [await own.servers.survey() for own in all_releases]
+        surveys = [
+            (own.servers, [server for server in state.all if server.server in own.servers.apps])
+            for own, state in zip(all_releases, app_states, strict=True)
+        ]
         differs = False
         for servers, states in surveys:
             if names := _differences(deployer, servers.app, states, applied):
                 on_differences(servers.app, names)
                 differs = True
-        steps_back = [step for step in await _steps_back(built, all_releases) if step not in agreed]
+        steps_back = [step for step in _steps_back(built, app_states) if step not in agreed]
         if offer and differs and not steps_back:
             raise SettingsDiffer
         for servers, states in surveys:
             servers.require_packages(states)
         await announce(deployer.operator, *steps_back, ask=ask)
+        # A question or another app's deploy takes time, after which the servers are surveyed again.
+        recent = None if steps_back else next(iter(app_states), None)
         for (app, bundle), releases in zip(built, all_releases, strict=True):
             fleet = releases.servers.fleet
             async with recorded_run(site, fleet, "deploy", f"release {bundle.release}", app=app.name) as run:
                 sending = deployer.operator.transfer_progress()
-                live = await make_live(releases, bundle, sending, again=again, applied=applied)
+                live = await make_live(releases, bundle, sending, again=again, applied=applied, surveyed=recent)
+                recent = None
                 run.subject = f"release {live}" if live else "its release was live already"
             seconds = round(perf_counter() - started, 1)
             # Also a release that was live already: the bucket may be newer, or a deploy was interrupted here.
@@ -96,15 +103,15 @@ async def foresee_steps_back(session: Session, built: Sequence[tuple[App, Bundle
         # The servers may lack the app so far. The deploy looks again.
         with suppress(UserError):
             async with open_apps(session, "deploy", [app], reachable) as all_releases:
-                steps += await _steps_back([(app, bundle)], all_releases)
+                steps += _steps_back([(app, bundle)], [await all_releases[0].servers.survey()])
     return steps
 
 
-async def _steps_back(built: Sequence[tuple[App, Bundle]], all_releases: Sequence[Releases]) -> list[StepBack]:
+def _steps_back(built: Sequence[tuple[App, Bundle]], states: Sequence[AppState]) -> list[StepBack]:
     return [
         step
-        for (app, bundle), releases in zip(built, all_releases, strict=True)
-        if (step := older_checkout(app, await releases.servers.survey(), bundle.release))
+        for (app, bundle), state in zip(built, states, strict=True)
+        if (step := older_checkout(app, state, bundle.release))
     ]
 
 
@@ -123,12 +130,13 @@ async def make_live(
     *,
     again: bool = False,
     applied: bool = False,
+    surveyed: AppState | None = None,
 ) -> str | None:
     """Sends, migrates and rolls out one release, and returns its name. Returns None if it was live already.
 
     With `again`, what is live already becomes a new release.
     """
-    state = await releases.settle_unfinished(will_migrate=True)
+    state = await releases.settle_unfinished(will_migrate=True, surveyed=surveyed)
     if state.complete(bundle.release, applied=applied):
         if not again:
             return None

@@ -6,14 +6,19 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from colonnade.components.local_proxy.api import NO_WORKER
+from colonnade.onhost.steps.https import VISITORS
 
 CLIENT_ERROR, SERVER_ERROR = 400, 500
 # HAProxy's answers for a worker that has closed the connection, and for one that was silent for the app's `timeout`.
 CLOSED, TIMED_OUT = 502, 504
 # Each visitor asks a new worker for a page so many times before others come. docs/design/releases.md
-VISITORS, VISITS = 2, 4
+VISITS = 4
 # Seconds after which a page that has answered is warm enough.
 WARM_UP = 12.0
+# Seconds. The remaining visits to a page that was so quick fit into the 3 s that are the least for one request.
+QUICK_PAGE = 0.75
+# A deploy key may send 1000 requests together.
+FEW_PAGES = 100
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,6 +75,12 @@ def needs_visit(replies: Sequence[Reply], elapsed: float, patience: float) -> bo
     if answers := sum(reply.is_page for reply in replies):
         return answers < VISITORS * VISITS and elapsed < WARM_UP and not replies[-1].is_silence
     return elapsed < patience
+
+
+def next_visits(replies: Sequence[Reply], elapsed: float, pages: int) -> int:
+    """Returns how many requests for one of so many pages go together: all the rest, if the page is quick."""
+    is_quick = len(replies) == VISITORS and elapsed < QUICK_PAGE and all(reply.is_page for reply in replies)
+    return VISITORS * (VISITS - 1) if is_quick and pages <= FEW_PAGES else VISITORS
 
 
 def failure_of(replies: Sequence[Reply]) -> Reply | None:

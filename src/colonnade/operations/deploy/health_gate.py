@@ -16,7 +16,7 @@ from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.progress import server_lines
 from colonnade.model.site import Server
-from colonnade.operations.deploy.gate_replies import VISITORS, Reply, failure_of, is_excused, needs_visit
+from colonnade.operations.deploy.gate_replies import Reply, failure_of, is_excused, needs_visit, next_visits
 from colonnade.operations.deploy.gate_route import Balancers, Outcome, Route
 from colonnade.remote.waiting import Wait, waiting_for
 
@@ -117,10 +117,12 @@ class HealthGate:
         """Requests each page several times, and returns the failure of each page that had no good answer."""
         replies: dict[Page, list[Reply]] = {page: [] for page in pages}
         pending, started, wait = list(replies), monotonic(), Wait(math.inf, SOON)
+        elapsed = 0.0
         with waiting_for(server_lines(self.balancers.log), self.app.name, "") as waiting:
             while pending:
                 waiting.what = f"an answer on {', '.join(dict.fromkeys(path for _, path in pending))}"
-                for reply in await self._request(route, pending * VISITORS, patience):
+                visits = [page for page in pending for _ in range(next_visits(replies[page], elapsed, len(pending)))]
+                for reply in await self._request(route, visits, patience):
                     replies[reply.worker, reply.path].append(reply)
                 elapsed = monotonic() - started
                 pending = [page for page in pending if needs_visit(replies[page], elapsed, patience)]

@@ -16,8 +16,8 @@ from colonnade.model.site import Server, runs_on
 from colonnade.onhost.lib.unit_names import parse_unit
 from colonnade.operations.deploy.fleet_state import Worker
 from colonnade.operations.deploy.health_gate import Unhealthy
-from colonnade.operations.deploy.server_steps import AppServers, wait_for_all
-from colonnade.remote.waiting import Wait, waiting_for
+from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.remote.waiting import Wait, wait_for_all, waiting_for
 
 # One exit may be a database that is out for a moment.
 RESTARTS = 2
@@ -125,8 +125,7 @@ async def wait_for_leases(gates: Sequence[ProcessGate], log: Log) -> None:
     with suppress(ProcessFailed), waiting_for(server_lines(log), app.name, "a lease") as status:
         while waiting:
             status.what = f"a server to get the lease of {', '.join(process.name for process in waiting)}"
-            for gate in gates:
-                await gate.look()
+            await wait_for_all(gate.look() for gate in gates)
             waiting = list(filter(stands_by, waiting))
             if waiting and not await wait.pause():
                 break

@@ -47,9 +47,12 @@ class Releases:
     cache: Path | None = None
     """Keeps what `collect` made, for as long as nothing changes that it could read."""
 
-    async def settle_unfinished(self, *, will_migrate: bool = False) -> AppState:
-        """Waits for the migration of an interrupted deploy, and returns the app's state once nothing is running."""
-        state = await self.servers.survey()
+    async def settle_unfinished(self, *, will_migrate: bool = False, surveyed: AppState | None = None) -> AppState:
+        """Waits for the migration of an interrupted deploy, and returns the app's state once nothing is running.
+
+        `surveyed` is a survey that the caller has just made under the site's lock.
+        """
+        state = surveyed or await self.servers.survey()
         if await self.servers.withdraw_leftovers(state.all):
             state = await self.servers.survey()
         self.servers.require_applied(state.with_release(Role.APP))

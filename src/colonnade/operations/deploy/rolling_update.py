@@ -15,9 +15,8 @@ from colonnade.model.site import Server
 from colonnade.operations.deploy.fleet_state import Generation, ServerAppState
 from colonnade.operations.deploy.process_gate import wait_for_leases
 from colonnade.operations.deploy.rollout import Checks, Turn, turns
-from colonnade.operations.deploy.server_steps import wait_for_all
 from colonnade.operations.deploy.server_update import ServerUpdates
-from colonnade.remote.waiting import waiting_for
+from colonnade.remote.waiting import wait_for_all, waiting_for
 
 
 class RollbackFailed(UserError):

@@ -19,8 +19,9 @@ from colonnade.onhost.steps.release import add_release
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.build.layer import Layer
 from colonnade.operations.deploy.fleet_state import AppState
-from colonnade.operations.deploy.server_steps import AppServers, wait_for_all
+from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.remote.agent import send
+from colonnade.remote.waiting import wait_for_all
 
 # Seconds in which nothing more arrives: a server unpacks while it receives, and flushes its disk at the end.
 STALLED = 300.0

@@ -48,6 +48,7 @@ from colonnade.operations.deploy.rollout import Switch
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import wait_for_all
 
 # Seconds for what only looks or renames; a busy server needs 1.
 QUICK = 30.0
@@ -247,13 +248,6 @@ class AppServers:
     ) -> R:
         within = self.seconds * self.layout.site.access.patience
         return await in_time(remote.server, step.__name__, within, ask(remote, step, self.app.name, *args, **kwargs))
-
-
-async def wait_for_all(work: Iterable[Awaitable[None]]) -> None:
-    """Waits for all, and then raises the first error: nothing may still act on a server while it goes back."""
-    for failure in await asyncio.gather(*work, return_exceptions=True):
-        if isinstance(failure, BaseException):
-            raise failure
 
 
 async def in_time(server: Server, what: str, within: float, answer: Awaitable[R]) -> R:

@@ -18,8 +18,8 @@ from colonnade.operations.deploy.health_gate import HealthGate, Unhealthy
 from colonnade.operations.deploy.leases import Leases
 from colonnade.operations.deploy.process_gate import RESTARTS, ProcessFailed, ProcessGate, ProcessWatch
 from colonnade.operations.deploy.rollout import Checks, Goal, Switch, Turn
-from colonnade.operations.deploy.server_steps import AppServers, wait_for_all
-from colonnade.remote.waiting import Waiting, waiting_for
+from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.remote.waiting import Waiting, wait_for_all, waiting_for
 
 # Seconds for which retired workers stay drained after the time that they have to end.
 GRACE = 60.0
@@ -39,6 +39,8 @@ class ServerUpdates:
     begun: dict[Server, Switch] = field(default_factory=dict)
     """The switch to the target on each server on which it has begun, the first server first."""
     processes: dict[Server, ProcessGate] = field(default_factory=dict)
+    without_operator_drain: set[tuple[Server, int]] = field(default_factory=set)
+    """Slots that no operator has drained anywhere. While this command has the site's lock, none can."""
     began: float = field(default_factory=time.time)
 
     async def forward(self, turn: Turn) -> None:
@@ -165,9 +167,15 @@ class ServerUpdates:
         # Where nothing serves yet, no other worker could take the requests.
         if not self.goal.base[server.name].release:
             return ()
-        present_drains = await self.servers.without_operator_drains(self.servers.drains(server, present))
-        places = {drain.run_on for drain in present_drains}
-        drains = self.servers.drains(server, slot)
+        drains, present_drains = self.servers.drains(server, slot), self.servers.drains(server, present)
+        if (server, present) in self.without_operator_drain:
+            return drains
+        others = await self.servers.without_operator_drains(present_drains)
+        if others == present_drains:
+            self.without_operator_drain.add((server, present))
+            return drains
+        self.without_operator_drain.discard((server, slot))
+        places = {drain.run_on for drain in others}
         await self.servers.drain([drain for drain in drains if drain.run_on not in places])
         return tuple(drain for drain in drains if drain.run_on in places)
 

@@ -24,7 +24,7 @@ from colonnade.operations.opening.secrets_revision import require_newest
 from colonnade.operations.opening.unfinished_restore import require_no_restore
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.questions import after_each_question, is_asking
-from colonnade.remote.waiting import Wait
+from colonnade.remote.waiting import Wait, wait_for_all
 from colonnade.spec.secrets.operator_key import own_name
 
 # Seconds from the loss of the lock until its command is stopped. A command whose own connections have ended too fails
@@ -51,10 +51,8 @@ async def site_lock(
     async with majority_lock(site, fleet, verb, wait, log=log, stops=stops):
         if site.partner and May.ON_STANDBY not in may:
             await require_serving(fleet)
-        await require_newest(site, vault, fleet)
-        await require_supported_postgres(fleet)
-        if May.DURING_RESTORE not in may:
-            await require_no_restore(site, fleet)
+        checks = [require_newest(site, vault, fleet), require_supported_postgres(fleet)]
+        await wait_for_all(checks if May.DURING_RESTORE in may else [*checks, require_no_restore(site, fleet)])
         yield
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, field
 
@@ -13,7 +13,8 @@ from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Role, Server, Site
 from colonnade.onhost.steps.lock import Holder, hold_lock
 from colonnade.remote.agent import COMMAND, agent_error, opening, request_line
-from colonnade.remote.connection import AGAIN, LOST, Process, Remote
+from colonnade.remote.channels import Process
+from colonnade.remote.connection import AGAIN, LOST, Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait
 
@@ -45,7 +46,7 @@ class LockHolders:
 
     async def take(self, wait: float) -> None:
         """Take the lock. Raises UserError with exit code 5 if it is taken, and with 4 if too few servers answer."""
-        answers, errors = await self._request(self.fleet.reached(self._voters), wait)
+        answers, errors = await self._request(self.fleet.reached(self._voters), wait, is_refusal_final=True)
         self._require_free(answers.values())
         self._require_majority(len(answers), {**self.fleet.failures, **errors})
         self._written = {name: answer["holder"] for name, answer in answers.items()}
@@ -92,26 +93,30 @@ class LockHolders:
             reasons = "\n".join(dict.fromkeys(str(errors[name]) for name in names if name in errors))
             raise UserError(self.site.name, problem, detail=reasons, exit_code=Exit.UNREACHABLE)
 
-    async def _request(self, names: list[str], wait: float) -> tuple[dict[str, Holder], dict[str, UserError]]:
+    async def _request(
+        self, names: list[str], wait: float, *, is_refusal_final: bool = False
+    ) -> tuple[dict[str, Holder], dict[str, UserError]]:
         """Ask these servers for the lock. Returns their answers, and the errors of those that have not answered."""
-        agents, errors = await self.fleet.run_on(self._start, names)
+        agents: dict[str, Process] = {}
+        self.stack.push_async_callback(_end, agents.values())
+
+        async def start(remote: Remote) -> None:
+            agent = agents[remote.server.name] = await remote.start(remote.command(COMMAND))
+            agent.stdin.write(opening(remote))
 
         async def request(remote: Remote) -> Holder:
             return await self._request_one(remote, agents[remote.server.name], wait)
 
-        # One after the other: of two who come at once one gets the first, and with it the others.
-        answers: dict[str, Holder] = {}
-        for name in agents:
-            answered, failed = await self.fleet.run_on(request, [name])
-            answers, errors = answers | answered, errors | failed
+        started, errors = await self.fleet.run_on(start, names)
+        # The first server alone: of two operators who come at once one gets that server, and with it the others.
+        pending, answers = list(started), dict[str, Holder]()
+        while pending:
+            count = len(pending) if answers else 1
+            answered, failed = await self.fleet.run_on(request, pending[:count])
+            pending, answers, errors = pending[count:], answers | answered, errors | failed
+            if is_refusal_final and not all(answer["held"] for answer in answers.values()):
+                break
         return answers, errors
-
-    async def _start(self, remote: Remote) -> Process:
-        starting = remote.connection.create_process(remote.command(COMMAND), encoding=None)
-        process = await self.stack.enter_async_context(starting)
-        process.stdin.write(opening(remote))
-        self.stack.callback(process.stdin.write_eof)
-        return process
 
     async def _request_one(self, remote: Remote, agent: Process, wait: float) -> Holder:
         agent.stdin.write(request_line(remote, hold_lock, self.who, wait))
@@ -122,6 +127,15 @@ class LockHolders:
             end = self._ends[remote.server.name] = asyncio.create_task(_await_end(agent))
             self.stack.callback(end.cancel)
         return answer
+
+
+async def _end(agents: Collection[Process]) -> None:
+    """Ends the processes at once, and waits for the servers to confirm that."""
+    for agent in agents:
+        agent.stdin.write_eof()
+        agent.close()
+    for agent in agents:
+        await agent.wait_closed()
 
 
 async def _await_end(agent: Process) -> None:

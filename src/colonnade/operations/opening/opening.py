@@ -12,6 +12,7 @@ from colonnade.operations.opening.stale_spec import stale_spec_error
 from colonnade.operations.opening.unfinished import read_unfinished
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet, open_fleet
+from colonnade.remote.waiting import wait_for_all
 
 
 @asynccontextmanager
@@ -42,10 +43,17 @@ async def lock_site(
         site_lock(site, session.vault, fleet, verb, log=session.log, stops=stops),
         recorded_run(site, fleet, record, subject) if record else nullcontext(),
     ):
-        # An apply has looked before it asked.
-        if verb != "apply" and (error := stale_spec_error(session.loaded, await read_history(site, fleet))):
-            session.log(f"warning: {error}")
-        for unfinished in await read_unfinished(session, fleet):
-            if verb not in unfinished.verbs:
-                session.log(f"warning: {unfinished.title} is unfinished: {unfinished.command}")
+        await wait_for_all((_warn_of_stale_spec(session, fleet, verb), _warn_of_unfinished(session, fleet, verb)))
         yield
+
+
+async def _warn_of_stale_spec(session: Session, fleet: Fleet, verb: str) -> None:
+    # An apply has looked before it asked.
+    if verb != "apply" and (error := stale_spec_error(session.loaded, await read_history(session.site, fleet))):
+        session.log(f"warning: {error}")
+
+
+async def _warn_of_unfinished(session: Session, fleet: Fleet, verb: str) -> None:
+    for unfinished in await read_unfinished(session, fleet):
+        if verb not in unfinished.verbs:
+            session.log(f"warning: {unfinished.title} is unfinished: {unfinished.command}")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import AsyncIterator, Iterable, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
@@ -58,8 +59,10 @@ async def recorded_run(site: Site, fleet: Fleet, verb: str, subject: str = "", *
         note_detail(": ".join((*labels.values(), run.subject)) if run.subject else "")
         # A monitor that cannot be written to is no failure of the verb: its graph lacks one mark.
         samples = run_samples(verb, not problem, perf_counter() - started, labels)
-        await write_metrics(site, fleet, "-".join(words), samples)
-        await write_event(site, fleet, verb, ": ".join(filter(None, (" ".join(words), run.subject))), problem)
+        await asyncio.gather(
+            write_metrics(site, fleet, "-".join(words), samples),
+            write_event(site, fleet, verb, ": ".join(filter(None, (" ".join(words), run.subject))), problem),
+        )
 
 
 async def write_event(site: Site, fleet: Fleet, kind: str, text: str, problem: str = "") -> None:

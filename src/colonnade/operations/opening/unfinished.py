@@ -5,18 +5,18 @@ An unfinished removal of a server has none: it is a part of every plan until it 
 
 from __future__ import annotations
 
-import asyncio
 from dataclasses import dataclass
 
 from colonnade.model.recovery import UNFINISHED_RECOVERY, UNFINISHED_RESTORE
 from colonnade.model.scripts import shell_script
-from colonnade.observe.unfinished_changes import read_unfinished_changes
+from colonnade.observe.unfinished_changes import mark_scripts, parse_unfinished_changes
 from colonnade.onhost.lib.standby_paths import UNFINISHED_TAKEOVER
 from colonnade.onhost.steps.candidates import LEASE_PREFIX, LEASES
 from colonnade.operations.patch.marks import BEGUN
 from colonnade.operations.rotate import texts as rotation_texts
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.texts import read_together
 from colonnade.spec.secrets.operators import former_operators
 from colonnade.spec.secrets.store import open_contents
 
@@ -52,10 +52,9 @@ async def read_unfinished(session: Session, fleet: Fleet) -> list[Unfinished]:
 
     Also withdraws the candidates of earlier commands: the caller may undrain a server before their leases end.
     """
-    (results, _), changes = await asyncio.gather(
-        fleet.run_on(lambda remote: remote.run(READ)), read_unfinished_changes(session.site, fleet)
-    )
-    marks = ((server, line) for server, result in results.items() for line in result.text.splitlines())
+    texts, app_marks = await read_together(fleet, dict.fromkeys(fleet.remotes, READ), mark_scripts(session.site))
+    changes = parse_unfinished_changes(session.site, app_marks)
+    marks = ((server, line) for server, text in texts.items() for line in text.splitlines())
     unfinished = list[Unfinished]()
     for server, line in marks:
         kind, _, rest = line.partition(" ")

@@ -17,7 +17,6 @@ from colonnade.onhost.lib.standby_paths import DISPENSABLE
 from colonnade.onhost.lib.unit_names import AppUnit
 from colonnade.onhost.lib.wal import parse_position, timeline_of
 from colonnade.operations.database_servers import find_primary, primary_by_files
-from colonnade.operations.deploy.server_steps import wait_for_all
 from colonnade.operations.detached import require_no_detached
 from colonnade.operations.maintenance import pause_apps, paused_apps, resume
 from colonnade.operations.restore.replace_database import STOP
@@ -26,6 +25,7 @@ from colonnade.operations.standby.caches import cache_primaries, copy_caches
 from colonnade.operations.standby.following import Pace, await_followers, lacks_wal
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.operations.standby.situation import Stage
+from colonnade.remote.waiting import wait_for_all
 
 # Seconds for the requests in flight. Visitors wait meanwhile, so streams and WebSockets do not get the app's `drain`.
 IN_FLIGHT = 3
