@@ -70,21 +70,29 @@ def test_commands_at_the_same_time_get_their_own_answers_and_leave_one_channel()
 
 
 @pytest.mark.parametrize("fresh", [0, 60])
-def test_a_server_that_allows_one_session_runs_each_command(monkeypatch, fresh):
-    monkeypatch.setattr(channels, "FRESH_SECONDS", fresh)
+@pytest.mark.parametrize("sessions", [1, 3])
+def test_the_waiting_channel_takes_no_session_from_a_command(monkeypatch, sessions, fresh):
     open_session = asyncssh.SSHServerConnection._process_session_open
 
-    def open_one(connection, packet):
-        if connection._channels:
+    def open_unless_full(connection, packet):
+        if len(connection._channels) >= sessions:
             raise asyncssh.ChannelOpenError(asyncssh.OPEN_CONNECT_FAILED, "open failed")
         return open_session(connection, packet)
 
     async def run():
         async with after_a_command() as (remote, _):
-            return [(await remote.run("cat", text)).output for text in (b"1", b"2", b"3")]
+            for _ in range(3):
+                processes = await asyncio.gather(*(remote.start("cat") for _ in range(sessions)))
+                with pytest.raises(asyncssh.ChannelOpenError, match="open failed"):
+                    await remote.start("one too many")
+                assert [await process.communicate(b"1") for process in processes] == [(b"1", b"")] * sessions
+                # Also with a channel that was refused.
+                processes = await asyncio.gather(*(remote.start("cat") for _ in range(sessions)))
+                assert [await process.communicate(b"2") for process in processes] == [(b"2", b"")] * sessions
 
-    monkeypatch.setattr(asyncssh.SSHServerConnection, "_process_session_open", open_one)
-    assert asyncio.run(run()) == [b"1", b"2", b"3"]
+    monkeypatch.setattr(channels, "FRESH_SECONDS", fresh)
+    monkeypatch.setattr(asyncssh.SSHServerConnection, "_process_session_open", open_unless_full)
+    asyncio.run(run())
 
 
 def test_a_lost_connection_is_an_error_and_leaves_no_task():

@@ -27,21 +27,19 @@ class Channels:
 
     async def start(self, command: str) -> Process:
         """Starts a command, and opens the channel for the next one meanwhile."""
-        spare = self._spare or _Spare(self._connection)
+        spare: _Spare | None = self._spare or _Spare(self._connection)
         self._spare = following = _Spare(self._connection)
-        try:
-            await spare.answered.wait()
-            if monotonic() - spare.answered_at > FRESH_SECONDS:
-                await following.answered.wait()
-            if spare.is_open:
-                return await spare.start(command)
-        finally:
-            spare.close_unless_started()
-        # The server had no session left for the first channel. A session that is free by now went to the second.
-        await following.answered.wait()
-        if following is self._spare and following.is_open:
-            self._spare = None
-            return await following.start(command)
+        while spare:
+            try:
+                await spare.answered.wait()
+                if monotonic() - spare.answered_at > FRESH_SECONDS:
+                    await following.answered.wait()
+                if spare.is_open:
+                    return await spare.start(command)
+            finally:
+                spare.close_unless_started()
+            # The server had no session left for that channel. A session that is free by now went to a later one.
+            spare, self._spare = self._spare, None
         # This raises the reason, unless a session has ended meanwhile.
         return await self._connection.create_process(command, encoding=None)
 
