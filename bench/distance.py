@@ -54,7 +54,8 @@ def compared(spec: Path) -> Iterable[Row]:
 
 def measure(site: LabSite, commands: Mapping[str, str]) -> Iterator[Row]:
     """Versions and distances take turns, so that a change in the computer's speed meets all of them."""
-    seconds, round_trips = defaultdict(list), defaultdict(list)
+    seconds: Seconds = defaultdict(list)
+    round_trips: dict[bool, list[float]] = {False: [], True: []}
     for number in range(ROUNDS):
         for is_far in (False, True) if number % 2 else (True, False):
             with delayed(site.network, ROUND_TRIP) if is_far else nullcontext():

@@ -96,6 +96,11 @@ class Remote:
         self._channels = self._channels or Channels(self.connection)
         return await self._channels.start(command)
 
+    @asynccontextmanager
+    async def _running(self, words: str) -> AsyncIterator[Process]:
+        async with await self.start(self.command(words)) as process:
+            yield process
+
     def command(self, words: str) -> str:
         """The words as root's own shell would read them: sudo alone would take one command, without `cd` and `&&`."""
         return self.shell(words) if self.sudo else words
@@ -127,7 +132,7 @@ class Remote:
 
     async def stream(self, words: str, stdin: bytes, line: Callable[[bytes], None]) -> tuple[int, bytes]:
         """Calls `line` for each line of standard output as it comes; exit status and standard error."""
-        async with await self.start(self.command(words)) as process:
+        async with self._running(words) as process:
             process.stdin.write(stdin)
             process.stdin.write_eof()
             async for received in process.stdout:
@@ -142,7 +147,7 @@ class Remote:
         """Each line of standard output as it comes; ending the loop ends the command's standard output, and with it
         any command that watches it. UserError when the command or the connection fails."""
         try:
-            async with await self.start(self.command(words)) as process:
+            async with self._running(words) as process:
                 process.stdin.write_eof()
                 async for received in process.stdout:
                     if received.strip():
@@ -166,7 +171,7 @@ class Remote:
     ) -> tuple[int, bytes, bytes]:
         """Feeds some bytes, a local file or its pieces, and more bytes to a command's standard input; its status,
         output, errors."""
-        async with await self.start(self.command(words)) as process:
+        async with self._running(words) as process:
             try:
                 process.stdin.write(head)
                 for piece in _pieces(source) if isinstance(source, Path) else source:
@@ -186,7 +191,7 @@ class Remote:
         self, words: str, target: Path, on_progress: Callable[[int], None], stdin: bytes = b""
     ) -> tuple[int, bytes]:
         """Writes a command's standard output to a local file; its status and errors."""
-        async with await self.start(self.command(words)) as process:
+        async with self._running(words) as process:
             process.stdin.write(stdin)
             process.stdin.write_eof()
             with target.open("wb") as file:
@@ -200,7 +205,7 @@ class Remote:
     @asynccontextmanager
     async def open_process(self, words: str) -> AsyncIterator[AgentProcess]:
         """A command whose standard input stays open."""
-        async with await self.start(self.command(words)) as process:
+        async with self._running(words) as process:
             yield AgentProcess(process)
 
     @asynccontextmanager
