@@ -1,11 +1,12 @@
 """Delays the packets between this computer and a lab. The lab's machines stay near each other.
 
-This computer gets a second way to the lab's bridge: two tap devices, with wirefilter between them. Not every kernel
-has netem.
+This computer's address moves from the lab's bridge to a tap device, and wirefilter joins that device to a second one on
+the bridge. Not every kernel has netem.
 """
 
 from __future__ import annotations
 
+import json
 import socket
 import subprocess
 import tempfile
@@ -20,10 +21,8 @@ from colonnade.spec.lab_network import LabNetwork
 
 PROGRAMS = {"vde_switch": "vde-switch", "wirefilter": "vde-wirefilter"}
 """With their Debian packages."""
-# Between the numbers of a lab's servers and those of its virtual addresses.
-HOST_NUMBER = 239
-# Locally administered. It stays the same, because the machines remember it from one link to the next.
-LINK_ADDRESS = "02:00:00:00:00:ef"
+# Locally administered. The bridge has it while a tap device has the bridge's own link address.
+SPARE_LINK_ADDRESS = "02:00:00:00:00:01"
 
 
 @contextmanager
@@ -35,18 +34,12 @@ def delayed(network: LabNetwork, round_trip: float) -> Iterator[None]:
         for tap in (ours, theirs):
             host.run("ip", "tuntap", "add", tap, "mode", "tap")
             stack.callback(host.run, "ip", "link", "delete", tap)
-        for link in (ours, network.bridge):
-            stack.enter_context(_answering_only_for_itself(link))
         host.run("ip", "link", "set", theirs, "master", network.bridge, "up")
-        host.run("ip", "link", "set", ours, "address", LINK_ADDRESS, "up")
-        host.run("ip", "address", "add", f"{network.prefix}.{HOST_NUMBER}/32", "dev", ours)
+        _move_addresses(network, ours, stack)
         switch = stack.enter_context(_running("vde_switch", "--hub", "--tap", ours, "--sock", str(hub)))
         while not (hub / "ctl").exists() and switch.poll() is None:
             sleep(0.01)
         stack.enter_context(_running("wirefilter", "-v", f"{hub}:tap://{theirs}", "-d", f"{round_trip * 500:g}"))
-        # Two halves win over the bridge's own route.
-        for half in (0, 128):
-            host.run("ip", "route", "add", f"{network.prefix}.{half}/25", "dev", ours)
         yield
 
 
@@ -62,16 +55,17 @@ def measure_round_trip(address: str, port: int) -> float:
     return median(connect() for _ in range(3))
 
 
-@contextmanager
-def _answering_only_for_itself(link: str) -> Iterator[None]:
-    """By default a link answers ARP for each address of the computer, and packets would take the short way back."""
-    setting = Path(f"/proc/sys/net/ipv4/conf/{link}/arp_ignore")
-    before = setting.read_text()
-    setting.write_text("1")
-    try:
-        yield
-    finally:
-        setting.write_text(before)
+def _move_addresses(network: LabNetwork, tap: str, stack: ExitStack) -> None:
+    """Gives the tap device this computer's addresses, until the stack ends: servers accept SSH only from these."""
+    bridge, address = network.bridge, f"{network.gateway}/24"
+    link_address = json.loads(host.run("ip", "-json", "link", "show", bridge))[0]["address"]
+    # A bridge that answers ARP would bring packets back on the short way.
+    host.run("ip", "link", "set", bridge, "address", SPARE_LINK_ADDRESS, "arp", "off")
+    stack.callback(host.run, "ip", "link", "set", bridge, "address", link_address, "arp", "on")
+    host.run("ip", "link", "set", tap, "address", link_address, "up")
+    host.run("ip", "address", "add", address, "dev", tap)
+    host.run("ip", "address", "delete", address, "dev", bridge)
+    stack.callback(host.run, "ip", "address", "add", address, "dev", bridge)
 
 
 @contextmanager
