@@ -9,6 +9,7 @@ from __future__ import annotations
 import compileall
 import os
 import shutil
+import sys
 import tempfile
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
@@ -63,7 +64,8 @@ def measure(site: LabSite, commands: Mapping[str, str]) -> Iterator[Row]:
                 round_trips[is_far] += (measure_round_trip(server.address, 443) for server in site.session.site.servers)
                 for version, command in commands.items():
                     for verb in VERBS:
-                        seconds[version, verb, is_far].append(_time(site, command, verb))
+                        seconds[version, verb, is_far].append(taken := _time(site, command, verb))
+                        print(f"{verb}, {version}, {'far' if is_far else 'near'}: {taken:.2f} s", file=sys.stderr)
     added = median(round_trips[True]) - median(round_trips[False])
     remark = f"{min(round_trips[True]) * 1000:.1f} to {max(round_trips[True]) * 1000:.1f} ms in all"
     is_as_meant = abs(added / ROUND_TRIP - 1) < 0.05
