@@ -5,11 +5,12 @@ from __future__ import annotations
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 import pytest
 
 from colonnade.errors import UserError
-from colonnade.operations.dumps import copy_data
+from colonnade.operations.dumps import copy_data, dump_export
 from colonnade.operations.dumps import dumps as import_export
 from colonnade.operations.dumps.sources import source_of
 from tests.operations.dumps.postgres_on_loopback import APP, Postgres, wait_until
@@ -62,6 +63,37 @@ def test_a_replica_that_lags_costs_no_row(session, databases, tmp_path):
         databases.primary.attempt("pg_restore -f - | grep -c @real", (tmp_path / "dump").read_bytes()).text == "500\n"
     )
     assert "lacks the newest commits" in from_primary(session)
+
+
+def test_a_replica_is_enough_while_it_hears_from_a_primary_that_cannot_be_reached(
+    session, databases, tmp_path, monkeypatch
+):
+    """As in 0.3.0, but only with all rows."""
+    monkeypatch.setattr(import_export, "find_primary", AsyncMock(side_effect=UserError("a", "cannot be reached")))
+    primary, replica, dump = databases.primary, databases.replica, tmp_path / "dump"
+
+    def export():
+        with ThreadPoolExecutor() as pool:
+            exported = pool.submit(asyncio.run, import_export.export_database(session, APP, dump))
+            # An idle primary would send its next message after 30 s.
+            wait_until(lambda: primary.sql("SELECT txid_current()") and exported.done())
+            exported.result()
+
+    replica.sql("SELECT pg_wal_replay_pause()")
+    try:
+        primary.sql(USERS, user="web")
+        with monkeypatch.context() as patch, pytest.raises(UserError, match="may lack the newest commits"):
+            patch.setattr(dump_export, "NEXT_MESSAGE", 2 - dump_export.CATCH_UP)
+            export()
+    finally:
+        replica.sql("SELECT pg_wal_replay_resume()")
+    export()
+    assert primary.attempt("pg_restore -f - | grep -c @real", dump.read_bytes()).text == "500\n"
+    dump.unlink()
+    primary.sql("CREATE UNLOGGED TABLE cache AS SELECT 1 AS key", user="web")
+    with pytest.raises(UserError, match=r"unlogged \(public\.cache\)"):
+        export()
+    assert not dump.exists()
 
 
 def test_a_conflict_with_recovery_does_not_end_the_export(session, databases, tmp_path, monkeypatch):

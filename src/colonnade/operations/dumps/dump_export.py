@@ -14,15 +14,22 @@ from colonnade.remote.waiting import Wait, waiting_for
 CATCH_UP = 10.0
 """Seconds in which the replica must replay what the primary had written when the export began."""
 HAS_REPLAYED = "SELECT pg_last_wal_replay_lsn() >= :'position'"
+NEXT_MESSAGE = 35.0
+"""Seconds. A replica asks an idle primary for a message after half of `wal_receiver_timeout`."""
+SENT_SINCE = "SELECT latest_end_lsn FROM pg_stat_wal_receiver WHERE last_msg_send_time > :'since'"
 
 
-async def export(primary: Remote, replica: Remote, app: str, target: Path, log: Log) -> None:
+async def export(primary: Remote | None, replica: Remote, app: str, target: Path, log: Log) -> None:
     """Writes the target only once the dump is complete. On a site of one server, `replica` is the primary."""
     part = target.with_name(f".{target.name}.part")
     try:
         part.touch(mode=0o600)
         with waiting_for(server_lines(log), app, "the dump"):
-            if replica.server == primary.server:
+            if not primary:
+                log(f"reads from {replica.server.name}, once it has heard from the primary and has all its commits")
+                await _require_all_rows(replica, app)
+                await _dump(replica, app, part)
+            elif replica.server == primary.server:
                 await _dump(primary, app, part)
             elif reason := await _try_replica(primary, replica, app, part):
                 log(f"reads from the primary {primary.server.name}: {reason}")
@@ -50,6 +57,20 @@ async def _try_replica(primary: Remote, replica: Remote, app: str, file: Path) -
         # Usually a conflict with recovery: the primary has taken an exclusive lock on a table.
         return f"the export failed on {name}: {' '.join(error.detail.split()) or error.problem}"
     return ""
+
+
+async def _require_all_rows(replica: Remote, app: str) -> None:
+    """Raises UserError unless the replica's own stream shows that it has all that was committed before the call."""
+    database, name, hint = site_database(replica, "postgres"), replica.server.name, "colonnade status"
+    since, position, wait = await database.ask("SELECT now()"), "", Wait(NEXT_MESSAGE + CATCH_UP, 0.5)
+    while True:
+        position = position or await database.ask(SENT_SINCE, since=since)
+        if position and await database.ask(HAS_REPLAYED, position=position) == "t":
+            break
+        await wait.pause_or_raise(UserError(name, "may lack the newest commits, and no primary can be asked", hint))
+    if unlogged := (await site_database(replica, app).relations()).unlogged:
+        problem = f"has no data of what is unlogged ({', '.join(unlogged)}), and no primary can be asked"
+        raise UserError(name, problem, hint)
 
 
 async def _dump(remote: Remote, app: str, file: Path) -> None:

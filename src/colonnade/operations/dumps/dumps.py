@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from time import perf_counter
 
+from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.site import Role
 from colonnade.operations.database_servers import find_primary, find_replica
@@ -76,7 +77,12 @@ async def finish_following(session: Session, app: App, source: Source, *, yes: b
 async def export_database(session: Session, app: App, target: Path) -> None:
     """Saves all that was committed before the call."""
     async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
-        primary, replica = await find_primary(session, fleet), await find_replica(session, fleet)
+        try:
+            primary = await find_primary(session, fleet)
+        except UserError:
+            # A replica that streams has a primary, even if this computer cannot reach that server.
+            primary = None
+        replica = await find_replica(session, fleet)
         await export(primary, replica, app.name, target, session.log)
 
 
