@@ -9,6 +9,7 @@ import pytest
 
 from colonnade.components.standby.api import applied_digest, takeover_checks
 from colonnade.components.standby.paths import ROOT
+from colonnade.errors import UserError
 from colonnade.model.probe import Output
 from colonnade.observe.doctor.diagnose import diagnostics_of
 from colonnade.operations.standby import checks
@@ -42,7 +43,7 @@ def obstacles(design, monkeypatch):
     (server,), digest = layout.site.servers, applied_digest(layout.site.partner, SECRETS)
     good = {"the follower": GAUGES, "the spec": f"{digest} {digest}", "the disk": f"1 {10**12}", "releases": "web.json"}
 
-    def obstacles(answers, vault=SECRETS):
+    def obstacles(answers, vault=SECRETS, *, accept=False):
         async def run_commands(remote, commands):
             texts = {check.command: (good | answers).get(check.name, "") for check in takeover_checks(layout, server)}
             return {command: Output(text is None, (text or "").format(digest)) for command, text in texts.items()}
@@ -50,7 +51,12 @@ def obstacles(design, monkeypatch):
         monkeypatch.setattr(checks, "run_commands", run_commands)
         session = SimpleNamespace(site=layout.site, layout=lambda: replace(layout, vault=vault))
         servers = SiteServers(session, Fleet({"s1": Remote(server, None, sudo=False)}))
-        return [finding.problem for finding in asyncio.run(checks.read_obstacles(servers))]
+        findings = asyncio.run(checks.read_obstacles(servers))
+        if accept:
+            session.log = (logged := []).append
+            checks.accept_obstacles(servers, findings, ignore=False)
+            return logged
+        return [finding.problem for finding in findings]
 
     return obstacles
 
@@ -74,6 +80,14 @@ def test_a_partner_that_is_down_is_no_obstacle(obstacles):
 def test_each_obstacle_is_found(obstacles, answers, words):
     (problem,) = obstacles(answers)
     assert words in problem
+
+
+def test_a_takeover_that_worked_in_0_4_is_warned_of_a_long_ttl_and_a_common_provider_and_goes_on(obstacles):
+    answers = {"TTLs": "shop.example.com 3600", "providers": "static.7.clients.your-server.de."}
+    ttl, provider = (line for line in obstacles(answers, accept=True) if line.startswith("warning: "))
+    assert "a TTL of 3600 s" in ttl and "is at Hetzner" in provider
+    with pytest.raises(UserError, match="is not ready to take over"):
+        obstacles(answers | {"releases": ""}, accept=True)
 
 
 def test_a_secrets_file_that_production_does_not_have_is_found(obstacles):

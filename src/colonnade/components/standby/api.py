@@ -1,12 +1,13 @@
 """What other code may import of this component."""
 
-from colonnade.components.standby.diagnostics import FOLLOWER_CHECK, takeover_checks
+from colonnade.components.standby.diagnostics import FOLLOWER_CHECK, FOR_A_LOSS, takeover_checks
 from colonnade.components.standby.paths import PARTNER, ROLE, resting_condition
 from colonnade.components.standby.probes import role_probe
 from colonnade.components.standby.record import applied_digest, first_site, record_place
 
 __all__ = [
     "FOLLOWER_CHECK",
+    "FOR_A_LOSS",
     "PARTNER",
     "ROLE",
     "applied_digest",

@@ -25,7 +25,9 @@ from colonnade.model.site import Role, Server, Site, host_under
 from colonnade.onhost.lib.standby_paths import FOLLOWER_SOCKETS
 from colonnade.onhost.steps.follower import HEARTBEAT
 
-FOLLOWER_CHECK = "the follower"
+FOLLOWER_CHECK, TTL_CHECK, PROVIDER_CHECK = "the follower", "TTLs", "providers"
+FOR_A_LOSS = (TTL_CHECK, PROVIDER_CHECK)
+"""What these find makes the loss of the partner worse. A rehearsal and a planned takeover work all the same."""
 LOOK_UP = f"{ROOT}/look-up"
 # Seconds. Several DNS providers allow no shorter TTL.
 LONGEST_TTL = 300
@@ -121,5 +123,5 @@ def takeover_checks(layout: Layout, server: Server) -> Iterable[Diagnostic]:
     if server == site.with_role(Role.DB)[0]:
         provider = partial(read_provider, site, partner)
         yield Diagnostic(STANDBY, "releases", partial(read_releases, site, partner), f"{KEEP} partner ls")
-        yield Diagnostic(STANDBY, "TTLs", read_ttls, shlex.join([LOOK_UP, "ttl", *map(host_under, site.names)]))
-        yield Diagnostic(STANDBY, "providers", provider, shlex.join([LOOK_UP, "reverse", *partner.addresses]))
+        yield Diagnostic(STANDBY, TTL_CHECK, read_ttls, shlex.join([LOOK_UP, "ttl", *map(host_under, site.names)]))
+        yield Diagnostic(STANDBY, PROVIDER_CHECK, provider, shlex.join([LOOK_UP, "reverse", *partner.addresses]))

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from time import time
 
-from colonnade.components.standby.api import FOLLOWER_CHECK, takeover_checks
+from colonnade.components.standby.api import FOLLOWER_CHECK, FOR_A_LOSS, takeover_checks
 from colonnade.errors import UserError
 from colonnade.model.finding import Finding, merge_servers
 from colonnade.observe.doctor.diagnose import run_commands
@@ -18,6 +18,8 @@ from colonnade.remote.connection import Remote
 async def read_obstacles(servers: SiteServers, *, with_follower: bool = True) -> list[Finding]:
     """Returns the errors that the checks find. A check without an answer counts as an error.
 
+    What matters only after a loss of the partner is returned as a warning.
+
     A caller that has just asked the followers themselves leaves out their check, whose numbers are some seconds old.
     """
 
@@ -26,7 +28,7 @@ async def read_obstacles(servers: SiteServers, *, with_follower: bool = True) ->
         checks = [check for check in listed if with_follower or check.name != FOLLOWER_CHECK]
         outputs = await run_commands(remote, [check.command for check in checks])
         return [
-            replace(finding, severity="error")
+            replace(finding, severity="warning" if check.name in FOR_A_LOSS else "error")
             for check in checks
             for finding in findings_of(remote.server.name, check, outputs[check.command], {}, time())
             if finding.severity == "error" or outputs[check.command].code
@@ -37,6 +39,10 @@ async def read_obstacles(servers: SiteServers, *, with_follower: bool = True) ->
     return merge_servers([*(finding for findings in answers.values() for finding in findings), *silent])
 
 
+def has_errors(obstacles: Sequence[Finding]) -> bool:
+    return any(obstacle.severity == "error" for obstacle in obstacles)
+
+
 def describe_obstacles(obstacles: Sequence[Finding], prefix: str = "") -> Iterator[str]:
     for obstacle in obstacles:
         yield f"{prefix}{obstacle.server}: {obstacle.problem}"
@@ -44,8 +50,8 @@ def describe_obstacles(obstacles: Sequence[Finding], prefix: str = "") -> Iterat
 
 
 def accept_obstacles(servers: SiteServers, obstacles: Sequence[Finding], *, ignore: bool) -> None:
-    """Raises UserError if there are obstacles. With `ignore`, logs them as warnings."""
-    if obstacles and not ignore:
+    """Raises UserError if an obstacle is an error. Otherwise, and with `ignore`, logs all as warnings."""
+    if has_errors(obstacles) and not ignore:
         hint = "repair what is listed here; to go on as it is, add --ignore-checks"
         detail = "\n".join(describe_obstacles(obstacles))
         raise UserError(servers.site.name, "is not ready to take over; nothing was changed", hint, detail=detail)

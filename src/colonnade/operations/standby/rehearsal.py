@@ -25,7 +25,7 @@ from colonnade.operations.rehearse.rehearse import running_copy
 from colonnade.operations.serving_site import require_partner
 from colonnade.operations.session import Session
 from colonnade.operations.standby import apps
-from colonnade.operations.standby.checks import accept_obstacles, read_obstacles
+from colonnade.operations.standby.checks import accept_obstacles, has_errors, read_obstacles
 from colonnade.operations.standby.choices import needs_migration
 from colonnade.operations.standby.following import require_following
 from colonnade.operations.standby.site_servers import SiteServers
@@ -73,7 +73,7 @@ async def _read_obstacles(servers: SiteServers) -> list[Finding]:
     """Gives the watch one more look before it believes an obstacle: `stand-by` may have ended a moment ago."""
     wait = Wait(EVERY, EVERY)
     with servers.waiting("the checks of this site"):
-        while (obstacles := await read_obstacles(servers)) and await wait.pause():
+        while has_errors(obstacles := await read_obstacles(servers)) and await wait.pause():
             pass
     return obstacles
 
