@@ -324,7 +324,7 @@ AREAS = {
     "upgrade": Area(
         "lab/upgrade",
         "apply/older_sites onhost/lib/document_versions onhost/lib/manifest onhost/steps/older_apps "
-        "model/document_versions",
+        "model/document_versions design/older_defaults onhost/steps/older_defaults",
     ),
     "uploads": Area(
         _in("lab/trio", "uploads uploads_failures"),

@@ -151,6 +151,8 @@ class Facts:
     name_servers: Sequence[str] = field(default_factory=list)
     postgres_version: str = ""
     """The major version that the server records for its site. Empty without a record."""
+    older_apps: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    """The apps that a colonnade before 0.4 has set up on its site, each with its processes of that time."""
 
 
 @dataclass(frozen=True, eq=False)

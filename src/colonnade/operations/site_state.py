@@ -17,6 +17,7 @@ from colonnade.apply.decommission.plan import (
     site_during_removal,
 )
 from colonnade.apply.facts import known_facts
+from colonnade.apply.older_sites.breaks import upgrade_warnings
 from colonnade.apply.plan import make_plan
 from colonnade.apply.read import read
 from colonnade.apply.side_effects import failover_default_change, moved_workers
@@ -36,7 +37,7 @@ from colonnade.operations.serving_site import stands_by
 from colonnade.operations.session import Session
 from colonnade.operations.uploads.room import require_room_for_uploads
 from colonnade.remote.fleet import Fleet, open_fleet
-from colonnade.spec.secrets.store import doubtful_certificates
+from colonnade.spec.secrets.store import doubtful_certificates, is_inherited
 
 
 @dataclass(frozen=True)
@@ -82,14 +83,16 @@ async def review_data(session: Session, state: SiteState, plan: Plan, intent: In
 
 async def read_warnings(session: Session, state: SiteState) -> list[str]:
     """Certificates that browsers refuse, apps that do not serve meanwhile, databases that stay as they are,
-    defaults that change, and servers that are too small."""
+    defaults that change, what an upgrade breaks, and servers that are too small."""
     layout, certificates = state.design.layout, doubtful_certificates(session.loaded, session.vault)
     change = failover_default_change(session.site, state.actual)
+    inherited = [name for name in session.loaded.secret_commands if is_inherited(session.loaded, name)]
     return [
         *(str(problem.error(session.loaded.positions)) for problem in certificates),
         *moved_workers(layout, state.actual),
         *await database_notes(layout, state.fleet, state.actual),
         *([change] if change else []),
+        *upgrade_warnings(layout.site, state.actual, inherited, is_lab=session.loaded.is_lab),
         # Machines of a lab share this computer's memory.
         *(memory_warnings(layout) if not session.loaded.is_lab else ()),
     ]

@@ -171,7 +171,8 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
         timeout=app.timeout or timeout,
         env=tuple(sorted(app.env.items())),
         processes=tuple(
-            Process(name, **process.model_dump(exclude_none=True)) for name, process in sorted(app.processes.items())
+            Process(name, **process.model_dump(exclude_none=True), stated=frozenset(process.model_fields_set))
+            for name, process in sorted(app.processes.items())
         ),
         jobs=tuple(
             Job(name, job.command, zoned(job.at), job.limit, replacement_times(zoned(job.at)), job.servers or ())

@@ -14,8 +14,9 @@ from colonnade import lab
 from colonnade.cli.lab import spec_of
 from tests.lab.connections import complete
 from tests.lab.sites import LabSite, copied
-from tests.promises.releases import check_out, command_of
+from tests.promises.releases import RELEASES, check_out, command_of
 
+BEFORE_0_4 = RELEASES[:3]
 SECOND_APP = """
 [apps.uploads]
 path = "files"
@@ -26,6 +27,7 @@ workers = 1
 BACKGROUND = """
 [apps.web.processes]
 queue = { command = "sleep infinity", count = 2 }
+port = { command = "python3 -m http.server --bind 127.0.0.1 9777"OVERLAP }
 
 [apps.web.jobs]
 tick = { command = "echo ticks", at = "*:*:0/20" }
@@ -45,7 +47,8 @@ def old_site(commit: str, folder: Path) -> Iterator[LabSite]:
         (site.spec.parent / "files").mkdir()
         (site.spec.parent / "files/index.html").write_text("second app\n")
         site.spec.write_text(site.spec.read_text() + SECOND_APP)
-    site.spec.write_text(site.spec.read_text() + BACKGROUND)
+    overlap = "" if commit in BEFORE_0_4 else ", overlap = false"
+    site.spec.write_text(site.spec.read_text() + BACKGROUND.replace("OVERLAP", overlap))
     # The machines are this version's, so that all tests share one image. Its state files go to a copy of the site.
     twin = copied("trio", folder / "twin", examples=folder / "site")
     twin.spec.write_text(site.spec.read_text())

@@ -15,7 +15,7 @@ from tests.lab.machines import on
 from tests.lab.releases import rewritten
 from tests.lab.sites import COMMAND, LabSite
 from tests.lab.traffic import traffic
-from tests.lab.upgrade.old_site import has_command, old_site
+from tests.lab.upgrade.old_site import BEFORE_0_4, has_command, old_site
 from tests.lab.upgrade.sessions import ask_cache, counted_visits, new_session, visit
 from tests.lab.uploaded_files import run
 from tests.lab.waiting import until
@@ -56,12 +56,13 @@ def take_over(old: LabSite, commit: str) -> None:
         moment = ask(old, NOW)
         backups = backup_list(old)
 
-    read_without_changes(site)
+    read_without_changes(site, is_older=commit in BEFORE_0_4)
     if commit == RELEASES[-1]:
         # Before the first apply, as a pipeline does that has upgraded colonnade alone.
         deploy_and_roll_back(site)
     apply_under_load(site, resets)
     processes_and_jobs_go_on(site)
+    defaults_stay(site, is_older=commit in BEFORE_0_4)
     assert set(before.seen.acknowledged) <= keys(site)
     assert visit(site, session) == 3
     # A name and its value.
@@ -87,11 +88,12 @@ def take_over(old: LabSite, commit: str) -> None:
         assert run(site, "c", "cat", "media/photo") == "kept\n"
 
 
-def read_without_changes(site: LabSite) -> None:
+def read_without_changes(site: LabSite, *, is_older: bool) -> None:
     """A colleague with the older colonnade can go on after this version has only looked."""
     before = shared_files(site.spec.parent)
-    for command in ("plan", "status"):
-        assert site.run(command, "-e", "lab", check=False).stdout, command
+    plan, status = (site.run(command, "-e", "lab", check=False) for command in ("plan", "status"))
+    assert plan.stdout and status.stdout
+    assert ("apps.web keeps its defaults" in plan.stderr) == ("scripts that read logs" in plan.stderr) == is_older
     assert shared_files(site.spec.parent) == before
 
 
@@ -138,6 +140,14 @@ def processes_and_jobs_go_on(site: LabSite) -> None:
         assert on(site, server, "pgrep -c -u app-web -x sleep") == "2\n"
     runs = f"SELECT count(*) FROM colonnade.runs WHERE status = 0 AND point > to_timestamp({since})"  # noqa: S608
     until(lambda: ask(site, runs, "--app", "web") != "0", "the job runs no more", 60)
+
+
+def defaults_stay(site: LabSite, *, is_older: bool) -> None:
+    """The process with a port runs, so it has started after its predecessor. /var/tmp is where it was."""
+    pid = on(site, "a", "pgrep -u app-web -f 'http[.]server --bind' | tail -n 1").strip()
+    of_command = site.run("exec", "-e", "lab", "--app", "web", "--", "sh", "-c", "stat -f -c %T /var/tmp").stdout
+    kinds = (on(site, "a", f"stat -f -c %T /proc/{pid}/root/var/tmp"), of_command)
+    assert [kind.strip() != "tmpfs" for kind in kinds] == [is_older, is_older], kinds
 
 
 def deploy_and_roll_back(site: LabSite) -> None:

@@ -7,7 +7,7 @@ from colonnade.components.shared.journals import journal_of
 from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.sandbox import SANDBOX
 from colonnade.components.uploads.api import uploads_folder
-from colonnade.model.app import App
+from colonnade.model.app import VAR_TMP, App
 from colonnade.model.app_disks import disk_files
 from colonnade.model.scripts import shell_script
 
@@ -22,8 +22,10 @@ PATH = "/usr/local/bin:/usr/bin:/bin"
 # What apps on one server would share otherwise: memory, and systemd's word on who runs which command.
 ISOLATED = ("PrivateIPC=true", "InaccessiblePaths=-/run/dbus -/run/systemd/transient")
 HOME = "/run/colonnade-home"
-TMP, VAR_TMP, SHARED_MEMORY = "/tmp", "/var/tmp", "/dev/shm"  # noqa: S108 - each unit has its own
+TMP, SHARED_MEMORY = "/tmp", "/dev/shm"  # noqa: S108 - each unit has its own
 DEFAULT_TMP_SIZE = "25%"
+# The kernel's default.
+OLDER_TMP_SIZE = "50%"
 # Of the server, for each unit: one worker may be large while the others are small.
 DEFAULT_MEMORY = "80%"
 # The highest there is: the kernel kills the largest process of an app before any daemon, however large that is.
@@ -52,13 +54,13 @@ def temporary_folders(app: App) -> tuple[str, ...]:
 
 
 def spools_to_disk(app: App) -> bool:
-    """Returns whether the app asks for files that are too large for memory. Debian's disks have no quota for those."""
-    return app.tmp_size is None and any(value.startswith(VAR_TMP) for _, value in app.env)
+    """Returns whether the app's /var/tmp is on the disk. Debian's disks have no quota for it."""
+    return app.asks_for_var_tmp or app.keeps_var_tmp
 
 
 def _bounded(app: App) -> tuple[str, ...]:
     """Returns a file system for each temporary folder. With PrivateTmp all units would share the room of two."""
-    options = f"mode=1777,size={app.tmp_size or DEFAULT_TMP_SIZE}"
+    options = f"mode=1777,size={app.tmp_size or (OLDER_TMP_SIZE if app.is_older else DEFAULT_TMP_SIZE)}"
     folders = (f"TemporaryFileSystem={path}:{options}" for path in temporary_folders(app))
     return (f"PrivateTmp={'true' if spools_to_disk(app) else 'false'}", *folders)
 

@@ -51,7 +51,7 @@ def settings_files(layout: Layout, server: Server, app: App) -> Iterable[File]:
     index: Index = {
         "runtime": app.runtime,
         "workers": here.workers,
-        "processes": {p.name: {"count": p.count, "overlap": p.overlap} for p in here.processes},
+        "processes": {p.name: {"count": p.count, "overlap": p.overlaps} for p in here.processes},
         "jobs": [job.name for job in here.jobs],
         "files": [file.path.removeprefix(f"{APPLIED}/") for file in files],
         "also_reads": [certificate.certificate_path] if app.tls else [],
@@ -59,6 +59,10 @@ def settings_files(layout: Layout, server: Server, app: App) -> Iterable[File]:
     }
     if app.disk and here.workers:
         index["has_disk"] = True
+    if app.is_older:
+        index["older_processes"] = [process.name for process in app.processes if process.is_older]
+    if app.keeps_var_tmp:
+        index["keeps_var_tmp"] = True
     yield from files
     yield File(index_path(app), json.dumps(index, indent=1) + "\n", mode=0o600, secret=True)
 

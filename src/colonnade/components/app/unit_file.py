@@ -12,6 +12,7 @@ from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.app_disks import disk_unit, lock_unit
+from colonnade.onhost.steps.older_defaults import CLEAN, FAILED, exits_path
 
 TRANSLATE_PORT = "/etc/colonnade/apps/translate-port"
 SERVICES = "/etc/systemd/system/colonnade-services-of-app@.target"
@@ -36,6 +37,8 @@ class Program:
     """Seconds for a program that ends by itself; None for one that does not."""
     drain: int | None = None
     """Seconds that it has to stop, where they are not the app's."""
+    may_exit: bool = False
+    """It notes how it ends, because an exit with 0 fails no check."""
 
 
 def templates_of(app: App) -> str:
@@ -66,6 +69,9 @@ def unit_file(app: App, program: Program) -> str:
         translate_port=TRANSLATE_PORT,
         apart=apart(app, release, is_worker=program.numbered),
         services=services_of(app),
+        exits=exits_path(app.name, "%n"),
+        clean=CLEAN,
+        failed=FAILED,
         stop=stop_properties(program.drain or app.drain),
         disk=lock_unit(app, "%i") if program.numbered else disk_unit(app.name),
     )

@@ -38,6 +38,9 @@ class Index(TypedDict):
     processes: dict[str, ProcessIndex]
     jobs: list[str]
     has_disk: NotRequired[bool]
+    older_processes: NotRequired[list[str]]
+    """Only of an app that a colonnade before 0.4 has set up: its processes of that time, on all servers."""
+    keeps_var_tmp: NotRequired[bool]
     files: list[str]
     """The other files of the settings."""
     also_reads: list[str]
@@ -91,6 +94,11 @@ def index_of(app: str, name: str) -> Index:
     if not (index := _index(app, folder_of(app, name))):
         raise Failed(f"the settings {name} of {app} are not here any more")
     return index
+
+
+def newest_index(app: str) -> Index | None:
+    """Returns the applied index. Between the adoption of an older app and its first files, that is the live index."""
+    return _index(app, APPLIED) or _index(app, folder_of(app, "current"))
 
 
 def _index(app: str, folder: str) -> Index | None:

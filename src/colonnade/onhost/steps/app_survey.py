@@ -22,6 +22,7 @@ from colonnade.onhost.steps.app_settings import (
 )
 from colonnade.onhost.steps.app_units import Generation, at_work
 from colonnade.onhost.steps.candidates import read_candidate
+from colonnade.onhost.steps.older_defaults import exits_path, failed_exits
 from colonnade.onhost.steps.release_state import (
     active,
     described,
@@ -39,6 +40,7 @@ Units = dict[str, tuple[str, int, str]]
 """By unit: its state, its restarts since it was started, and its release.
 
 The state is systemd's ActiveState, or `waiting` for a predecessor, or `paused`, or `standby` without its lease.
+A process that may exit is `active` between its runs too, and only its failures count as restarts.
 """
 
 
@@ -184,12 +186,15 @@ def _units_in(app: str, units: Sequence[str]) -> list[str]:
 def _states(app: str, units: Collection[str], release: str) -> Units:
     is_paused, states = os.path.exists(background.pause_mark(app)), {}
     for unit, properties in shown_by_systemd([*units], "ActiveState,NRestarts,Job,StatusText").items():
-        state = properties.get("ActiveState", "")
+        state, restarts = properties.get("ActiveState", ""), int(properties.get("NRestarts") or 0)
+        if os.path.exists(exits_path(app, unit)):
+            restarts = failed_exits(app, unit, restarts)
+            state = "active" if state in ("activating", "deactivating") else state
         if is_paused and not is_worker(app, unit):
             state = "paused"
         elif state == "inactive" and properties.get("Job"):
             state = "waiting"
         elif state == "active" and properties.get("StatusText") == "standby":
             state = "standby"
-        states[unit] = (state, int(properties.get("NRestarts") or 0), release)
+        states[unit] = (state, restarts, release)
     return states

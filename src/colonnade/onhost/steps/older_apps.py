@@ -16,8 +16,16 @@ from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.hashes import digest
 from colonnade.onhost.lib.unit_names import AppUnit, is_worker, parse_unit, slot_of
-from colonnade.onhost.steps import app_settings, app_units, background, workers
-from colonnade.onhost.steps.app_settings import Index, folder_of, keep_copy, live_name, name_from, variable_names
+from colonnade.onhost.steps import app_settings, app_units, background, release_state, workers
+from colonnade.onhost.steps.app_settings import (
+    Index,
+    folder_of,
+    keep_copy,
+    live_name,
+    name_from,
+    newest_index,
+    variable_names,
+)
 from colonnade.onhost.steps.app_units import Generation, boot_link, reload_systemd
 from colonnade.onhost.steps.release_state import discard, kept, link, pointed, root_of
 
@@ -34,6 +42,17 @@ def older_job_files(app: str, files: Entries) -> list[str]:
     """Returns the files of a manifest whose names a generation goes on using."""
     pattern = rf"/etc/systemd/system/{AppUnit(app).stem}-\w+\.(service|timer)"
     return [path for path, entry in files.items() if entry["component"] == "app" and re.fullmatch(pattern, path)]
+
+
+def older_apps(manifest: Document) -> dict[str, list[str]]:
+    """Returns the apps that a colonnade before 0.4 has set up, each with its processes of that time."""
+    apps, root = {}, release_state.ROOT
+    for app in sorted(os.listdir(root)) if os.path.isdir(root) else ():
+        if units := older_units(app, manifest["units"]):
+            apps[app] = sorted({unit.name for unit in map(parse_unit, units) if unit.is_process})
+        elif os.path.isdir(root_of(app)) and (index := newest_index(app)) and "older_processes" in index:
+            apps[app] = index["older_processes"]
+    return apps
 
 
 def adopt_app(app: str, manifest: Document) -> None:
@@ -97,6 +116,7 @@ def _settings(app: str, units: list[str]) -> dict[str, bytes]:
         "workers": sum(is_worker(app, unit) and slot_of(unit) == 0 for unit in units),
         "processes": {name: {"count": count, "overlap": False} for name, count in counts.items()},
         "jobs": jobs,
+        "older_processes": sorted(counts),
         "files": list(files),
         "also_reads": [],
         "fingerprints": {},

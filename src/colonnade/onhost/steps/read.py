@@ -18,6 +18,7 @@ from colonnade.onhost.lib.hashes import describe
 from colonnade.onhost.lib.manifest import load_manifest
 from colonnade.onhost.lib.systemd import unit_states
 from colonnade.onhost.steps.app_survey import LiveApp, live_apps
+from colonnade.onhost.steps.older_apps import older_apps
 
 RELEASES = "/srv/colonnade"
 POSTGRES_RECORD = "/etc/colonnade/postgresql-version"
@@ -47,6 +48,7 @@ class MeasuredFacts(TypedDict):
     open_files: int
     name_servers: list[str]
     postgres_version: str
+    older_apps: dict[str, list[str]]
 
 
 class ServerState(TypedDict):
@@ -73,7 +75,7 @@ def read_server(address: str, public: Sequence[str], markers: Sequence[str] = ()
     manifest["programs"] = {path: entry for path, entry in manifest["programs"].items() if os.path.exists(path)}
     packages, provided = installed_packages()
     return {
-        "facts": facts(address, public),
+        "facts": facts(address, public, manifest),
         "servers": manifest["servers"],
         "releases": releases(),
         "apps": live_apps(),
@@ -142,7 +144,7 @@ def wanted_at_boot() -> set[str]:
     return {name for folder in links for name in os.listdir(folder)}
 
 
-def facts(address: str, public: Sequence[str]) -> MeasuredFacts:
+def facts(address: str, public: Sequence[str], manifest: Document) -> MeasuredFacts:
     return {
         "memory": os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES"),
         "cpus": os.cpu_count() or 1,
@@ -160,6 +162,7 @@ def facts(address: str, public: Sequence[str]) -> MeasuredFacts:
         "open_files": open_files(),
         "name_servers": name_servers(),
         "postgres_version": postgres_version(),
+        "older_apps": older_apps(manifest),
     }
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shlex
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -15,6 +16,7 @@ from colonnade.model.site import Role, Server, Site
 from colonnade.model.step_programs import step_command
 from colonnade.onhost.lib.unit_names import is_worker
 from colonnade.onhost.steps.app_settings import pinned
+from colonnade.onhost.steps.older_defaults import with_var_tmp_on_disk
 from colonnade.onhost.steps.run_attached import run_attached
 from colonnade.remote.connection import Remote
 
@@ -48,12 +50,15 @@ def in_release(app: App, command: Iterable[str]) -> Invocation:
 
 async def in_live_generation(remote: Remote, app: App, invocation: Invocation) -> Invocation:
     """Binds a command to the release and the settings that are live on the server: a deploy may come while it runs."""
-    links = await remote.run(f"cd {root(app)} && readlink {LIVE} && {{ readlink settings/{LIVE} || echo; }}")
+    read_settings = f"readlink settings/{LIVE} || echo; cat settings/{LIVE}/{app.name}.json 2>/dev/null || echo '{{}}'"
+    links = await remote.run(f"cd {root(app)} && readlink {LIVE} && {{ {read_settings}; }}")
     if links.status:
         raise UserError(remote.server.name, f"{app.name} has no release there yet", "colonnade deploy")
-    release, settings = links.output.decode().removeprefix("releases/").splitlines()
+    release, settings, index = links.output.decode().removeprefix("releases/").split("\n", 2)
     parts = (invocation.command, invocation.properties)
     command, properties = (tuple(pinned(app.name, word, release, settings) for word in words) for words in parts)
+    if json.loads(index).get("keeps_var_tmp"):
+        properties = with_var_tmp_on_disk(properties)
     return Invocation(command, properties, release=release)
 
 
