@@ -58,8 +58,8 @@ def side(workers: int, etcd_each_second: int, latency: float) -> Side:
 
 
 def test_the_work_at_rest_is_reported_apart_from_the_work_for_a_request():
-    result = Comparison(3, 100, side(2_300_000, 150_000, 0.2), side(2_000_000, 0, 0.1))
+    result = Comparison(3, [100], side(2_300_000, 150_000, 0.2), side(2_000_000, 0, 0.1))
     rows = {row.target.strip(): (row.measured, row.ok) for row in comparison_rows(result)}
-    assert rows["processor time for each request"] == ("1.15 times, rounds 1.15 to 1.15", True)
+    assert rows["processor time for each request"] == ("1.15 times, rounds 1.15 to 1.15, median 1.15", True)
     assert rows["at rest, % of one core on each server"] == ("5.0 against 0.0", None)
-    assert rows["p99 at 70% of that, 70 a second"] == ("2.00 times", False)
+    assert rows["p99 at 70% of that rate"] == ("2.00 times, rounds 2.00 to 2.00, median 2.00", False)

@@ -59,10 +59,14 @@ class Side:
 @dataclass(frozen=True)
 class Comparison:
     servers: int
-    capacity: float
-    """The rival's highest rate."""
+    capacities: list[float]
+    """The rival's highest rate in each round."""
     site: Side
     rival: Side
+
+    @property
+    def capacity(self) -> float:
+        return median(self.capacities)
 
 
 def milliseconds_by_unit(turns: Sequence[Turn]) -> dict[str, float]:
@@ -85,13 +89,13 @@ def comparison_rows(result: Comparison) -> Iterator[Row]:
     yield Row(f"a real page on {servers} server{'s' if servers > 1 else ''}", f"against {RIVALS[servers]}")
     by_round = zip(site.rounds, rival.rounds, strict=True)
     ratios = [milliseconds(ours) / milliseconds(theirs) for ours, theirs in by_round]
-    ratio, spread = milliseconds(site.turns) / milliseconds(rival.turns), f"{min(ratios):.2f} to {max(ratios):.2f}"
-    yield at_most("  processor time for each request", ratio, AIMS[servers], "times", remark=f"rounds {spread}")
+    ratio = milliseconds(site.turns) / milliseconds(rival.turns)
+    yield at_most("  processor time for each request", ratio, AIMS[servers], "times", remark=_spread(ratios))
     yield from _unit_rows("the site", site.turns)
     yield from _unit_rows(RIVALS[servers], rival.turns)
     ours, theirs = (side.at_rest.percent / servers for side in (site, rival))
     yield Row("  at rest, % of one core on each server", f"{ours:.1f} against {theirs:.1f}")
-    yield Row("  the rival's highest rate", f"{result.capacity:.0f} a second")
+    yield Row("  the rival's highest rate", f"requests a second, {_spread(result.capacities, 0)}")
     yield from _latency_rows(result)
 
 
@@ -112,12 +116,19 @@ def _unit_rows(label: str, turns: Sequence[Turn]) -> Iterator[Row]:
 
 def _latency_rows(result: Comparison) -> Iterator[Row]:
     for index, share in enumerate(SHARES):
-        ours, theirs = (_times([turns[index] for turns in side.rounds]) for side in (result.site, result.rival))
-        name, ratio = f"  p99 at {share:.0%} of that, {share * result.capacity:.0f} a second", _p99(ours) / _p99(theirs)
+        our_turns, their_turns = ([turns[index] for turns in side.rounds] for side in (result.site, result.rival))
+        by_round = zip(our_turns, their_turns, strict=True)
+        spread = _spread([_p99(our.times) / _p99(their.times) for our, their in by_round])
+        ours, theirs = _times(our_turns), _times(their_turns)
+        name, ratio = f"  p99 at {share:.0%} of that rate", _p99(ours) / _p99(theirs)
         has_aim = result.servers > 1 and share == SHARES[-1]
-        yield at_most(name, ratio, 1, "times") if has_aim else Row(name, f"{ratio:.2f} times")
+        yield at_most(name, ratio, 1, "times", remark=spread) if has_aim else Row(name, f"{ratio:.2f} times, {spread}")
         yield Row("    the site", _latency(ours))
         yield Row(f"    {RIVALS[result.servers]}", _latency(theirs))
+
+
+def _spread(by_round: Sequence[float], digits: int = 2) -> str:
+    return f"rounds {min(by_round):.{digits}f} to {max(by_round):.{digits}f}, median {median(by_round):.{digits}f}"
 
 
 def _times(turns: Sequence[Turn]) -> list[float]:

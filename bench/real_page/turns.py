@@ -6,7 +6,6 @@ import asyncio
 from collections.abc import Awaitable, Sequence
 from dataclasses import dataclass
 from functools import partial
-from statistics import median
 from time import monotonic
 
 from bench.processor_time import used_by_units
@@ -19,8 +18,9 @@ from colonnade.lab.spec import Machine
 VISITORS = 40
 # So many visitors without a pause keep every worker busy.
 BUSY_VISITORS_PER_SERVER = 6
-ROUNDS, SECONDS = 6, 5
-SHORT_ROUNDS, SHORT_SECONDS = 3, 3
+ROUNDS, SECONDS = 10, 3
+CAPACITY_SECONDS = 2
+CACHE_ROUNDS = 3
 REST_SECONDS = 30
 # A second. At the rate of the uncached page, hits would vanish beside the work at rest.
 HIT_RATE = 300
@@ -44,16 +44,16 @@ async def compare(site: Setup, rival: Setup) -> tuple[Comparison, list[set[str]]
         busy = [of_side[: BUSY_VISITORS_PER_SERVER * servers] for of_side in senders]
         for of_side in busy:
             # The warm-up.
-            await highest_rate(of_side, SHORT_SECONDS)
-        capacity = median([await highest_rate(busy[1], SHORT_SECONDS) for _ in range(SHORT_ROUNDS)])
-        rounds = [
-            [await _pair_of_turns(setups, senders, share * capacity, number) for share in SHARES]
-            for number in range(ROUNDS)
-        ]
+            await highest_rate(of_side, SECONDS)
+        capacities, rounds = list[float](), list[list[list[Turn]]]()
+        for number in range(ROUNDS):
+            # In each round: when the computer slows down, an earlier rate would overload both sides.
+            capacities.append(await highest_rate(busy[1], CAPACITY_SECONDS))
+            rounds.append([await _pair_of_turns(setups, senders, share * capacities[-1], number) for share in SHARES])
     _, at_rest = await _metered(setups, send_at([], []), REST_SECONDS)
     sides = (Side([[pair[side] for pair in pairs] for pairs in rounds], at_rest[side]) for side in (0, 1))
     notes = [{note for visitor in visitors for note in visitor.notes} for visitors in (ours, theirs)]
-    return Comparison(servers, capacity, *sides), notes
+    return Comparison(servers, capacities, *sides), notes
 
 
 async def _pair_of_turns(
@@ -79,12 +79,12 @@ async def compare_cache(site: Setup, rate: float) -> tuple[list[Turn], list[Turn
         await _await_hit(visitors[0])
         for visitor in visitors:
             await _read_public_page(visitor, from_cache=True)
-        for number in range(SHORT_ROUNDS):
-            _, (unloaded,) = await _metered([site], send_at([], []), SHORT_SECONDS)
+        for number in range(CACHE_ROUNDS):
+            _, (unloaded,) = await _metered([site], send_at([], []), SECONDS)
             for turns, from_cache in ((hits, True), (misses, False)):
                 senders = [partial(_read_public_page, visitor, from_cache=from_cache) for visitor in visitors]
-                moments = random_moments(HIT_RATE if from_cache else rate, SHORT_SECONDS, number)
-                times, (loaded,) = await _metered([site], send_at(senders, moments), SHORT_SECONDS)
+                moments = random_moments(HIT_RATE if from_cache else rate, SECONDS, number)
+                times, (loaded,) = await _metered([site], send_at(senders, moments), SECONDS)
                 turns.append(Turn(times, loaded, unloaded))
     return hits, misses
 
