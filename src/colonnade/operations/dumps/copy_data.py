@@ -10,6 +10,7 @@ from colonnade.components.app.api import RUN_JOB
 from colonnade.components.shared.postgres.psql import psql
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
+from colonnade.model.resources import ARCHIVES
 from colonnade.model.site import Role, Site
 from colonnade.operations.database_servers import find_primary
 from colonnade.operations.dumps.dump_mask import Mask
@@ -20,9 +21,11 @@ from colonnade.operations.uploads.uploads import copy_uploads
 from colonnade.remote.fleet import open_fleet
 from colonnade.spec.user_text import read_text
 
-# See run_job.py. In the database, so that it arrives together with the data, and holds on servers that join later.
+# See job_runs.py. In the database, so that it arrives together with the data, and holds on servers that join later.
 JOBS_OFF = "colonnade.jobs_off"
 STOP_JOBS = f"CREATE SCHEMA IF NOT EXISTS colonnade; CREATE TABLE IF NOT EXISTS {JOBS_OFF} ()"
+# A server's program for jobs names the table, or is a launcher: all programs in archives know the table.
+KNOWS_JOBS_OFF = f"grep -qF -e {JOBS_OFF} -e {ARCHIVES}/"
 
 
 async def copy_data(source: Session, target: Session, app: App, mask: Path | None, *, yes: bool = False) -> None:
@@ -73,4 +76,4 @@ async def _require_stoppable_jobs(target: Session, app: App) -> None:
             raise error
         for remote in fleet.remotes.values():
             problem = "would run jobs on the copy: it was set up by an older colonnade"
-            await remote.require(f"grep -qF {JOBS_OFF} {RUN_JOB}", problem, hint="colonnade apply")
+            await remote.require(f"{KNOWS_JOBS_OFF} {RUN_JOB}", problem, hint="colonnade apply")
