@@ -155,3 +155,15 @@ def test_drained_and_stopped_workers_get_none_of_the_spared_requests(proxy, work
     proxy.admin("set server app-web/b-1.http state ready")
     proxy.admin("set server app-web/a-1.http state drain")
     assert answers(proxy, 30) == {"b": 30}
+
+
+def test_no_request_fails_for_workers_that_a_reload_counts_as_healthy(proxy, workers):
+    """A site grows, and the workers of b and c do not run yet. Having no requests, they are the least busy."""
+    workers["web", "a"].seconds = 0.02
+    for server in "bc":
+        workers["web", server].stop()
+    with ThreadPoolExecutor(6) as pool:
+        for _ in range(3):
+            requests = [pool.submit(get, proxy) for _ in range(300)]
+            proxy.start()
+            assert Counter(request.result() for request in requests) == {"a": 300}
