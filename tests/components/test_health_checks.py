@@ -27,3 +27,11 @@ def test_a_program_without_tls_is_asked_directly() -> None:
     config = file_of(design_of(replace(site, apps=apps)), "web1", CONFIG)
     assert "http-check send meth GET uri /healthz ver HTTP/1.1 hdr Host guestbook.example.com\n" in config
     assert "checks-web" not in config
+
+
+def test_only_the_workers_of_a_single_server_are_checked_less_often() -> None:
+    three = replace(example("trio"), vips=())
+    for site, is_slower in ((three, False), (replace(three, servers=three.servers[:1]), True)):
+        config = file_of(design_of(site), "a", CONFIG)
+        assert ("default-server inter 2s\n" in section(config, "backend app-web")) is is_slower
+        assert ("max-spread-checks 500ms\n" in config) is is_slower

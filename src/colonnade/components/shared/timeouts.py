@@ -31,6 +31,8 @@ Its lease has ended by then.
 
 ONLY_SERVER_CHECK = 5
 """Between two health checks of nginx, Patroni and Valkey on a site of one server, where no check can move a request."""
+ONLY_SERVER_WORKER_CHECK = 2
+"""The same for a worker. An app with a disk is checked as on other sites: its restart waits for the next check."""
 
 LONGEST_SILENCE = 3600
 """Of a WebSocket or an event stream, in both directions. Programs that keep them open for longer send a ping."""

@@ -79,6 +79,8 @@ core.register_task(function()
     for name, server in pairs(core.backends["replicas"].servers) do
         table.insert(replicas, { name = name, server = server, last_slow_answer = 0, slow_until = 0 })
     end
+    -- The only database server is a replica only while it recovers from a crash.
+    POLL_MILLISECONDS = #replicas > 1 and POLL_MILLISECONDS or 1000
     -- After a start or a reload all servers count as healthy until their first check.
     core.sleep(3)
     while true do
