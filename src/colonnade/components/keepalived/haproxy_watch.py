@@ -31,4 +31,4 @@ def resources(drained: str, answer_seconds: float, neighbours: list[str], *, has
     yield File(CHECK, render("keepalived", CHECK, **settings), mode=0o755)
     if has_peers:
         unit = File(UNIT, render("keepalived", UNIT, program=PROGRAM, lost=LOST))
-        yield from python_daemon(PROGRAM, "keepalived.watch_haproxy", settings, unit)
+        yield from python_daemon(PROGRAM, "keepalived.watch_haproxy", settings, unit, rereads_settings=True)

@@ -66,9 +66,10 @@ def may_hold_addresses(settings: Settings) -> bool:
 
 
 def main() -> None:
-    settings: Settings = read_settings()
     reported = None
     while True:
+        # The neighbours change with every server that joins or leaves.
+        settings: Settings = read_settings()
         if (is_lost := not may_hold_addresses(settings)) != reported:
             # In place: the folder belongs to root.
             with open(settings["lost_file"], "w") as file:
