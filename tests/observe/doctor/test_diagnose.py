@@ -16,8 +16,10 @@ from colonnade.components.exporters.patched import METRIC
 from colonnade.errors import Exit, UserError
 from colonnade.model.finding import Finding
 from colonnade.model.site import Role
+from colonnade.model.step_programs import step_command
 from colonnade.observe.doctor import diagnose as module
 from colonnade.observe.doctor.diagnose import diagnose
+from colonnade.onhost.steps.etcd_hashes import print_hashes
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 from tests.apply.fleet import fleet_of
@@ -26,7 +28,7 @@ from tests.sites import design_of, designed, example
 
 DESIGN = designed("guestbook")
 DOWN = UserError("web1", "no answer on port 22", "colonnade status", exit_code=Exit.UNREACHABLE)
-HASHES = "".join(f'{name} [{{"HashKV": {{"hash": 7}}}}]\n' for name in DESIGN.servers)
+HASHES = "".join(f'{name} {{"hash": 7}}\n' for name in DESIGN.servers)
 
 
 class Servers:
@@ -51,7 +53,7 @@ class Servers:
         # These are never silent.
         healthy = {
             (remote.server.name, "BEGIN CERTIFICATE"): (0, certificate_until("2056-01-08")),
-            (remote.server.name, "hashkv"): (0, HASHES),
+            (remote.server.name, step_command(print_hashes)): (0, HASHES),
             (remote.server.name, METRIC): (0, f"{METRIC} {time():.0f}\n"),
         }
         outputs = {**healthy, **self.outputs}

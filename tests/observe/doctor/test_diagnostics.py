@@ -46,7 +46,7 @@ def rows(*rows: Mapping[str, Any]) -> str:
 
 
 def hashes(**members: int) -> str:
-    return "".join(f"{name} {json.dumps([{'HashKV': {'hash': value}}])}\n" for name, value in members.items())
+    return "".join(f"{name} {json.dumps({'hash': value})}\n" for name, value in members.items())
 
 
 def certificate(**state: Any) -> str:
