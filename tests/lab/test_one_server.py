@@ -14,6 +14,7 @@ from pathlib import Path
 import pytest
 import tomlkit
 
+from colonnade.onhost.steps.schedules import schedule_path
 from tests.lab.backups.queries import COUNT, ask
 from tests.lab.ci import Job
 from tests.lab.conftest import standing
@@ -175,7 +176,8 @@ def test_its_data_is_copied_to_a_staging_site(site: LabSite, tmp_path: Path) -> 
     staging.spec.write_text(staging.spec.read_text() + JOB)
 
     def files_after_the_job() -> list[str]:
-        on(staging, "a", "systemctl start colonnade-web-tick.service")
+        # Without the record of its schedule, the job counts last New Year as due.
+        on(staging, "a", f"rm -f {schedule_path('web', 'tick')}; systemctl start colonnade-web-tick.service")
         return run(staging, "a", "ls", "media").split()
 
     with standing(staging):

@@ -19,4 +19,4 @@ from colonnade.operations.dumps.copy_data import KNOWS_JOBS_OFF
     ids=["this release", "a single file that knows the table", "an older file"],
 )
 def test_a_program_that_leaves_jobs_off_is_recognized(program, is_accepted):
-    assert (subprocess.run(KNOWS_JOBS_OFF, shell=True, input=program, text=True).returncode == 0) is is_accepted
+    assert (subprocess.run(KNOWS_JOBS_OFF.split(), input=program, text=True).returncode == 0) is is_accepted
