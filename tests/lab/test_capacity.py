@@ -16,13 +16,16 @@ import pytest
 
 from colonnade.cli.drill import drill_target
 from colonnade.cli.lab import spec_of
+from colonnade.components.slo.api import CAPACITY
 from colonnade.drill.capacity.run import measure_capacity
 from colonnade.drill.preconditions import require_healthy_site
 from colonnade.lab import quota
 from colonnade.observe.doctor.diagnose import diagnose
 from colonnade.remote.fleet import open_fleet
 from tests.lab.conftest import standing
+from tests.lab.observing.looking import query
 from tests.lab.sites import LabSite, renamed
+from tests.lab.waiting import until
 from tests.sites import ROOT
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
@@ -56,6 +59,8 @@ def test_it_names_the_app_and_carries_less_after_a_crash(site: LabSite) -> None:
 
 
 def test_doctor_warns_of_such_a_peak_unless_it_was_the_drills(site: LabSite, monkeypatch: pytest.MonkeyPatch) -> None:
+    measured = f'{CAPACITY}{{lost="1"}}'
+    until(lambda: all(query(site, measured, monitor) for monitor in "abc"), "a monitor lacks the drill's rate", 60)
     findings = site.run("doctor", "-e", "lab", check=False).stdout
     assert "week's peak" not in findings and "capacity: cannot be checked" not in findings
 

@@ -203,9 +203,16 @@ def test_a_job_runs_in_the_image_and_its_status_arrives(site: LabSite) -> None:
 
 
 def test_the_end_of_a_job_reaches_its_program(site: LabSite) -> None:
-    on(site, "a", "systemctl start --no-block colonnade-shop-tidy.service; sleep 2; systemctl stop colonnade-shop-tidy")
-    state = "systemctl is-active colonnade-shop-tidy-run.service || true"
-    until(lambda: on(site, "a", state).strip() == "inactive", "the program goes on")
+    psql = ("psql", "-e", "lab", "--app", "shop", "--", "-Atc")
+    # A job skips a time from before its schedule, and from before its latest run.
+    on(site, "a", "rm /srv/colonnade/shop/schedules/tidy")
+    site.run(*psql, "DROP TABLE IF EXISTS colonnade.runs")
+    state = "systemctl is-active colonnade-shop-tidy-run.service"
+    begun = f"timeout 60 sh -c 'until {state}; do sleep 0.1; done'"
+    on(site, "a", f"systemctl start --no-block colonnade-shop-tidy && {begun} && systemctl stop colonnade-shop-tidy")
+    until(lambda: on(site, "a", f"{state} || true").strip() == "inactive", "the program goes on")
+    # A program that nobody stops exits with 3.
+    assert site.run(*psql, "SELECT status <> 3 FROM colonnade.runs").stdout.strip() == "t"
 
 
 def test_what_programs_print_is_in_the_logs(site: LabSite) -> None:

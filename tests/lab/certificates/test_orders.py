@@ -10,6 +10,7 @@ from urllib.parse import urlsplit
 import pytest
 from uv import find_uv_bin
 
+from colonnade.model.resources import ARCHIVES
 from tests.lab.certificates.visits import (
     BALANCERS,
     NAMES,
@@ -25,11 +26,12 @@ from tests.lab.sites import LabSite
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
 SSLYZE = "sslyze==6.3.1"
-CLOSE_ACCOUNT = """
-import json, sys
-from importlib.machinery import SourceFileLoader
-order = SourceFileLoader("order", "/etc/colonnade/certificates/order").load_module()
-client = order.connect(json.load(open(order.HERE + "/settings.json")), [])
+CLOSE_ACCOUNT = f"""
+import glob, json, sys
+(archive,) = glob.glob("{ARCHIVES}/order-*.zip")
+sys.path.insert(0, archive)
+from colonnade.onhost.programs.public_certificates import order
+client = order.connect(json.load(open("/etc/colonnade/certificates/settings.json")), [])
 client.deactivate_registration(client.net.account)
 """
 

@@ -10,7 +10,7 @@ import pytest
 
 from colonnade.components.local_proxy.api import SOCKET
 from colonnade.components.pgbouncer.api import RECONNECT_SOCKET
-from colonnade.components.shared.postgres.clients import PRIMARY_PORT
+from colonnade.components.shared.postgres.clients import POOLS_SOCKET
 from tests.lab.browser import Browser
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
@@ -109,8 +109,9 @@ def test_after_a_reload_pgbouncer_leaves_the_old_process(guestbook: LabSite, ser
     """After a minute that process cuts what it still has, also in the middle of a transaction."""
 
     def processes() -> set[str]:
-        sockets = on(guestbook, "app1", f"ss -Htnp state established '( sport = :{PRIMARY_PORT} )'")
-        return set(re.findall(r"pid=(\d+)", sockets))
+        # HAProxy binds a socket under a longer name and then renames it. `ss` shows the longer name.
+        sockets = on(guestbook, "app1", "ss -Hxp state established")
+        return set(re.findall(rf'{re.escape(POOLS_SOCKET)}.*"haproxy",pid=(\d+)', sockets))
 
     readers(guestbook, servers)
     old = processes()

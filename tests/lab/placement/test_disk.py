@@ -70,11 +70,11 @@ def test_the_lock_keeps_a_second_worker_out_and_commands_only_read(search):
 def test_the_disk_has_a_limit_that_can_grow_and_not_shrink(search):
     fill = f"fallocate -l 1200M {FOLDER}/mount/files/filler; status=$?; rm {FOLDER}/mount/files/filler; echo $status"
     assert on(search.site, "w2", fill) == "1\n"
-    for old, new, refusal in (("1GB", "7GB", "room for"), ("7GB", "2GB", ""), ("2GB", "1GB", "cannot shrink")):
+    for old, new, refusal in (("1G", "7G", "room for"), ("7G", "2G", ""), ("2G", "1G", "cannot shrink")):
         search.edit(f'"{old}"', f'"{new}"')
         assert refusal in search.apply(check=not refusal).stderr
         assert titles(search) == ["Dune"]
-    search.edit('"1GB"', '"2GB"')
+    search.edit('"1G"', '"2G"')
     assert on(search.site, "w2", fill) == "0\n"
 
 

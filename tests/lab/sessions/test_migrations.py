@@ -136,6 +136,8 @@ def test_a_migration_outlives_its_deploy_but_not_its_unit(site):
     with deploying(site, statement, autocommit=True) as deploy:
         assert statement in line_with(deploy, "in the interrupted deploy")
         assert deploy.wait() == 1
+    assert "a deploy of web is unfinished" in site.run("status", "-e", "lab", check=False).stdout
+    site.run("rollback", "-e", "lab")
 
 
 def test_a_release_that_is_deployed_again_is_migrated_again(site):

@@ -27,7 +27,7 @@ def test_a_leader_hands_over_before_it_stops(trio: LabSite) -> None:
     (leader,) = (server for server in "abc" if is_leader(trio, server))
     on(trio, leader, "systemctl stop etcd")
     try:
-        assert "Leadership transferred" in on(trio, leader, "journalctl -u etcd -I -o cat")
+        assert " is the leader now" in on(trio, leader, "journalctl -u etcd -I -o cat")
         assert on(trio, leader, "systemctl show -P ActiveState etcd").strip() == "inactive"
     finally:
         on(trio, leader, "systemctl start etcd")

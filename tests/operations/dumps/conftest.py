@@ -53,4 +53,4 @@ def session(databases, monkeypatch):
     # The site is copied onto itself.
     monkeypatch.setattr(copy_data, "_original", lambda source, target, app: app)
     logged = []
-    return SimpleNamespace(site=SITE, log=logged.append, logged=logged, operator=Operator())
+    return SimpleNamespace(site=SITE, log=logged.append, logged=logged, operator=Operator(log=logged.append))
