@@ -231,7 +231,7 @@ def common_resources(
     )
     yield Task("file of drained workers and replicas", NOTHING.format(file=DRAINED))
     if has_pools:
-        # A reload returns before the new process listens, and PgBouncer is told of the socket next.
+        # A reload returns before the new process listens, and the next step points PgBouncer at the socket.
         yield Task("socket for PgBouncer", f"until test -S {POOLS_SOCKET}; do sleep 0.1; done", within=60)
 
 
