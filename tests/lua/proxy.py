@@ -24,8 +24,11 @@ LONGER_LIMITS = {
     "SLOW_MILLISECONDS = 100": "SLOW_MILLISECONDS = 2000",
 }
 """The proxy avoids a replica that needs 0.1 s to answer. On a busy computer any stand-in can need that long."""
-SHORTER_WAITS = {"STEP_DOWN_SECONDS, STEP_UP_SECONDS = 5, 60": "STEP_DOWN_SECONDS, STEP_UP_SECONDS = 0, 1"}
-"""The share of the primary's server changes as soon as there are enough answers."""
+SHORTER_WAITS = {
+    "STEP_DOWN_SECONDS, STEP_UP_SECONDS = 5, 60": "STEP_DOWN_SECONDS, STEP_UP_SECONDS = 0, 1",
+    "{ rand(16) eq 0 }": "{ rand(2) eq 0 }",
+}
+"""The share of the primary's server changes as soon as there are enough answers. A busy proxy counts half."""
 
 
 def write_files(design, server, folder):

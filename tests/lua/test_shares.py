@@ -86,6 +86,7 @@ def share(proxy, app="web"):
 
 
 def load_until(proxy, is_reached):
+    """A slow server answers four requests of a round, and half of them count. So five steps take about 25 rounds."""
     with ThreadPoolExecutor(12) as pool:
         for _ in range(200):
             list(pool.map(get, [proxy] * 120))
