@@ -59,7 +59,7 @@ WITHOUT_DEADLINE = {
     "patroni/heal.py:main": DAEMON,
     "patroni/heal.py:repair_replica": "each round fetches WAL and logs that, or ends the loop",
     "patroni/pages.py:stays_bad": "goes on only while the page keeps changing",
-    "patroni/rewind.sh": "must not end while the primary is corrupt, and logs the reason",
+    "patroni/rewind.py:retry": "must not end while the primary is corrupt, and logs the reason",
     "pgbouncer/reconnect.py:reconnect": "ends after LOGIN_SECONDS",
     "pgbouncer/reconnect.py:without_new_logins": "the unit has RuntimeMaxSec",
     "public_certificates/certificate.py:set_certificate": "the lock's holder sends a few commands, each with a timeout",

@@ -13,7 +13,7 @@ from colonnade.components.shared.programs import json_settings, python_program, 
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Resource
 from colonnade.model.site import Server, apps_with_uploads, host_port
-from colonnade.onhost.programs.patroni import apply_dynamic, forget, progress, reload_tags, replay
+from colonnade.onhost.programs.patroni import apply_dynamic, forget, progress, reload_tags, replay, rewind
 
 ROOT = "/etc/colonnade/patroni"
 APPLY_DYNAMIC = f"{ROOT}/apply-dynamic"
@@ -32,7 +32,7 @@ def cluster_files(layout: Layout, server: Server) -> Iterable[Resource]:
         module = MODULES.get(path) or path.rpartition("/")[2].replace("-", "_")
         yield File(f"{path}.json", json_settings(settings))
         yield from python_program(path, f"patroni.{module}")
-    scripts = ["before-stop", "copy-primary", "rewind"]
+    scripts = ["before-stop", "copy-primary"]
     variables = {"DATA": layout.postgres.data, "BIN": layout.postgres.bin, "SOCKETS": SOCKETS}
     # Only where it is needed: a switchover takes longer.
     if apps_with_uploads(layout.site):
@@ -52,6 +52,7 @@ def _settings_by_program(layout: Layout, server: Server) -> dict[str, Mapping[st
         FORGET: for_forget,
         drains.WATCH: reload_tags.Settings(url=cluster["url"], ca=cluster["paths"]["ca"], drained=drains.LINK),
         REPLAY: replay.Settings(data=layout.postgres.data, postgres=f"{layout.postgres.bin}/postgres"),
+        conf.REWIND: rewind.Settings(pg_rewind=f"{layout.postgres.bin}/pg_rewind", copy_anew=COPY_ANEW),
         PROGRESS: progress.Settings(site=layout.site.name, data=layout.postgres.data),
     }
 
