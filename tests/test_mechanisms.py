@@ -76,7 +76,6 @@ def test_scripts_are_files_that_a_linter_reads() -> None:
 
 # etcd's gateway, or etcdctl as a command.
 ASKS_ETCD = re.compile(r"""/v3/|["']etcdctl|^[^#\n]*\betcdctl +[-"$a-z]+[=\s].*["$]""", re.MULTILINE)
-ASKS_PATRONI = re.compile(r"(curl\b|urlopen\(|fetch\().*(PATRONI|8008|/patroni\b|/cluster\b)")
 
 
 @pytest.mark.parametrize(
@@ -84,14 +83,35 @@ ASKS_PATRONI = re.compile(r"(curl\b|urlopen\(|fetch\().*(PATRONI|8008|/patroni\b
     [
         (ASKS_ETCD, 'run("etcdctl", "get", key)', {"onhost/lib/etcd.py", "components/etcd/programs/ask.sh"}),
         (ASKS_ETCD, 'curl "$endpoint/v3/kv/range"', {"onhost/lib/etcd.py", "components/etcd/programs/ask.sh"}),
-        (ASKS_PATRONI, 'curl -s "$PATRONI/health"', set()),
     ],
 )
-def test_programs_ask_etcd_and_patroni_through_the_library(pattern, second_client, clients):
-    """`ask` is etcdctl for an operator. The library's `ask_patroni` gets its whole URL from the caller."""
+def test_programs_ask_etcd_through_the_library(pattern, second_client, clients):
+    """`ask` is etcdctl for an operator."""
     assert pattern.search(second_client)
     files = (*SOURCE.glob("onhost/**/*.py"), *SOURCE.glob("components/*/programs/*.sh"))
     assert {str(path.relative_to(SOURCE)) for path in files if pattern.search(path.read_text())} == clients
+
+
+ASKS_PATRONI = re.compile(
+    r"(curl|wget|urlopen\(|fetch\().*(PATRONI|8008|REST_PORT|rest_url|/(patroni|cluster|primary|replica|leader)\b)"
+)
+# Who else has the address could pass it to a script, in which the pattern above sees only a variable.
+HAS_PATRONIS_URL = {
+    "components/patroni/configuration.py": "`rest_check`, whose only result is an exit status",
+    "components/patroni/guards.py": "the settings of programs",
+    "components/patroni/probes.py": "questions for the agent",
+    "operations/recover/promote.py": "the value of a key in etcd",
+    "operations/recover/read.py": "a question for the agent",
+}
+
+
+def test_only_the_library_reads_patronis_answers():
+    assert all(map(ASKS_PATRONI.search, ('curl -s "$PATRONI/health"', "curl {url}/cluster", "curl {rest_url(server)}")))
+    files = (path for path in SOURCE.rglob("*") if path.suffix in (".py", ".sh", ".j2"))
+    sources = {str(path.relative_to(SOURCE)): path.read_text() for path in files}
+    clients = [name for name, text in sources.items() for _ in ASKS_PATRONI.finditer(text)]
+    assert clients == ["components/patroni/configuration.py"]
+    assert {name for name, text in sources.items() if "rest_url(" in text} == set(HAS_PATRONIS_URL)
 
 
 # The halves of a position, and the parts of a segment's name.
@@ -205,7 +225,6 @@ BRANCHING_SCRIPTS = {
     "old-copies": "only reads",
     "read-dump": "its variables choose a pipeline",
     "rehearse-app": "a fixed sequence, and a wait",
-    "rewind": IN_DESIGN,
     "set-haproxy-servers": IN_DESIGN,
     "unfinished": "prints marks, and runs each lease",
     "unfinished-changes": "only reads",

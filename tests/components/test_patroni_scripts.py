@@ -1,4 +1,4 @@
-"""The shell of the database's probes and diagnostics, with stand-ins for curl and psql."""
+"""The shell of the database's probes and diagnostics, with a stand-in for psql."""
 
 from __future__ import annotations
 
@@ -7,14 +7,12 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.components.patroni.configuration import rest_url
 from colonnade.components.patroni.diagnostics import query
-from colonnade.components.patroni.probes import COMMIT, PROGRESS, REPLICAS, probes, try_commit
+from colonnade.components.patroni.probes import COMMIT, REPLICAS, try_commit
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.model.postgres import DEFAULT
 from colonnade.onhost.lib.commands import shell
 from tests.postgres_paths import BIN, DATA
-from tests.sites import designed
 
 PRINT_ARGUMENTS = "printf '%s\\n' \"$@\""
 
@@ -31,24 +29,9 @@ def program(name: str, text: str) -> None:
 
 
 def run(command: str) -> tuple[int, str]:
-    for real, local in ((f"{AS_POSTGRES} ", ""), (DATA, "."), (BIN, "."), (PROGRESS, "./progress")):
+    for real, local in ((f"{AS_POSTGRES} ", ""), (DATA, "."), (BIN, ".")):
         command = command.replace(real, local)
     return shell(command, 30)
-
-
-@pytest.mark.parametrize(
-    ("answer", "status", "progress"),
-    [('{"state": "running"}', 0, ""), ('{"state": "starting"}', 0, "copies\n"), ("", 28, "copies\n")],
-)
-def test_a_member_that_does_not_run_adds_its_progress(answer: str, status: int, progress: str) -> None:
-    layout = designed("guestbook").layout
-    server = layout.site.by_name["db1"]
-    program("curl", f"echo \"$*\" >arguments; echo '{answer}'; exit {status}")
-    program("progress", "echo copies")
-    member, *_ = probes(layout, server)
-    assert run(member.command) == (status, f"{answer}\n{progress}")
-    ca = layout.certificate("postgres", server).ca_path
-    assert Path("arguments").read_text() == f"-s -m 2 --cacert {ca} {rest_url(server)}/patroni\n"
 
 
 def test_only_a_running_primary_is_asked_to_commit() -> None:

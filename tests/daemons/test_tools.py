@@ -9,10 +9,12 @@ import pytest
 
 from colonnade.components.patroni.configuration import DYNAMIC
 from colonnade.components.patroni.drains import DRAINED, LINK, WATCH
-from colonnade.components.patroni.probes import PROGRESS
+from colonnade.components.patroni.probes import PROGRESS, read_member, read_promotion
 from colonnade.components.patroni.tools import APPLY_DYNAMIC, FORGET, REPLAY, RESET
+from colonnade.model.probe import Output, Status
 from colonnade.onhost.lib.wal import parse_position
 from colonnade.onhost.steps.patroni_keys import read_patroni_keys
+from colonnade.onhost.steps.patroni_probe import question, run_with_patroni
 from colonnade.remote.agent import COMMAND, payload
 from tests.daemons.database import STAND_INS, database
 from tests.daemons.servers import AS_POSTGRES
@@ -29,7 +31,12 @@ def test_each_program_reaches_its_result(root, tmp_path):
         until(lambda: running.key("optime/leader").startswith("woken at "), "the replicas are not woken", 60)
         primary, replica, removed = running.await_whole()
         assert replica.run(PROGRESS) == ""
-        answer = replica.run(COMMAND, payload(read_patroni_keys, json.loads(replica.run(f"cat {RESET}.json"))))
+        settings = json.loads(replica.run(f"cat {RESET}.json"))
+        asked = [question(f"{settings['url']}/{path}", settings["paths"]["ca"], 20) for path in ("patroni", "cluster")]
+        member, cluster = json.loads(replica.run(COMMAND, payload(run_with_patroni, asked, 30)))["answer"]
+        assert read_member(Output(*member))[:2] == (Status.OK, "replica, streaming")
+        assert read_promotion(replica.name, Output(*cluster))[0] is Status.OK
+        answer = replica.run(COMMAND, payload(read_patroni_keys, settings))
         assert f'"leader": "{primary.name}"' in json.dumps(json.loads(answer))
 
         replica.write("/usr/local/bin/systemctl", f'#!/bin/sh\n[ "$1" = is-active ] || {{ {STAND_INS["systemctl"]}; }}')
@@ -58,8 +65,10 @@ def test_each_program_reaches_its_result(root, tmp_path):
         removed.run(f"sed -i '1s/.*/1/' {DATA}/postmaster.pid")
         until(lambda: not removed.succeeds("pgrep -x postgres"), "PostgreSQL still runs")
         log = removed.run(replay)
-        replayed = re.search(r"waiting for WAL to become available at (\S+)", log)
-        assert replayed and parse_position(replayed[1]) >= parse_position(position), log
+        assert "waiting for WAL to become available" in log
+        # That line may name the segment's first page, which PostgreSQL reads again after an invalid record.
+        reached = re.findall(r"(?:invalid record length|to become available) at (\w+/\w+)", log)
+        assert max(map(parse_position, reached)) >= parse_position(position), log
         assert log.endswith("database system is shut down")
         primary.run(f"{FORGET} {removed.name}")
         assert f'"{removed.name}"' not in running.key("status")

@@ -145,7 +145,10 @@ def by_exit_code(output: Output) -> Result:
 
 @dataclass(frozen=True, slots=True)
 class Probe:
-    """A shell command that runs on the server (root, at most 3 s), and the pure function that reads its output."""
+    """A shell command that runs on the server (root, at most 3 s), and the pure function that reads its output.
+
+    The command may also be a `question` of `onhost/steps/patroni_probe.py`.
+    """
 
     component: str
     name: str

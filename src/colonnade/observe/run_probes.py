@@ -12,6 +12,7 @@ from colonnade.model.layout import Layout
 from colonnade.model.partner import STANDBY
 from colonnade.model.probe import CURL_TIMED_OUT, NO_ANSWER, TIMED_OUT, Output, Probe, Reading, Status, stands_by_for
 from colonnade.model.site import Server
+from colonnade.onhost.steps.patroni_probe import is_question, run_with_patroni
 from colonnade.onhost.steps.probe import run_commands
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
@@ -64,9 +65,10 @@ async def run_probes_in_batches(layout: Layout, fleet: Fleet, size: int) -> Read
 
 async def readings(remote: Remote, probes: tuple[Probe, ...], patience: float) -> tuple[Reading, ...]:
     commands, seconds = [probe.command for probe in probes], PROBE_SECONDS * patience
+    step = run_with_patroni if any(map(is_question, commands)) else run_commands
     try:
         answer = await asyncio.wait_for(
-            ask(remote, run_commands, commands=commands, timeout=seconds), seconds + ANSWER_SECONDS * patience
+            ask(remote, step, commands=commands, timeout=seconds), seconds + ANSWER_SECONDS * patience
         )
     except TimeoutError:
         return tuple(_late(probe) for probe in probes)

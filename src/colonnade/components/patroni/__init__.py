@@ -58,7 +58,6 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     certificates = (layout.certificate("postgres", server), layout.certificate("patroni", server))
-    ca = certificates[0].ca_path
     trusted = (trusted_path(*conf.CLIENTS), trusted_path(*conf.POSTGRES_CLIENTS))
     archives = bool(backup_servers(layout.site))
     if archives:
@@ -78,7 +77,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         "patroni.service",
         restart_on=(DROP_IN, RESTART_SETTINGS),
         reload_on=(CONFIG, *trusted, *(path for certificate in certificates for path in certificate.paths)),
-        ready=f"curl -sf -m 2 --cacert {ca} {conf.rest_url(server)}/health",
+        ready=conf.rest_check(layout, server, "/health"),
         ready_within=120,
         progress=PROGRESS,
         reverts=(CONFIG, RESTART_SETTINGS),
@@ -92,8 +91,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:
     yield from breaking.faults(layout, server)
     if len(layout.with_role(Role.DB)) > 1:
-        ca = layout.certificate("postgres", server).ca_path
-        yield breaking.switchover(CONFIG, layout.site.name, server, conf.rest_url(server), ca)
+        yield breaking.switchover(CONFIG, layout.site.name, server, conf.rest_check(layout, server, "/primary"))
 
 
 def cleanups(layout: Layout, server: Server) -> Iterable[Cleanup]:

@@ -11,7 +11,7 @@ from colonnade.components.patroni.configuration import (
 )
 from colonnade.components.patroni.drains import LINK
 from colonnade.components.patroni.guards import FAILOVER_SERVICE, cluster_settings, start_command
-from colonnade.components.patroni.probes import PROGRESS, UNIT, is_unknown, role_of
+from colonnade.components.patroni.probes import PRINT_PROGRESS, UNIT, is_unknown, role_of
 from colonnade.components.patroni.tools import RESET, ROOT
 from colonnade.onhost.programs.patroni.failover import FENCED, FENCED_ITSELF
 from colonnade.onhost.programs.patroni.hang_detector import KILLING
@@ -25,7 +25,7 @@ __all__ = [
     "KILLING",
     "LINK",
     "POSTGRES_PORT",
-    "PROGRESS",
+    "PRINT_PROGRESS",
     "RESET",
     "REST_PORT",
     "ROOT",

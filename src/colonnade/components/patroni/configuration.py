@@ -275,3 +275,8 @@ def _host(server: Server) -> str:
 
 def rest_url(server: Server) -> str:
     return f"https://{host_port(server.address, REST_PORT)}"
+
+
+def rest_check(layout: Layout, server: Server, path: str) -> str:
+    """Returns a command that succeeds if Patroni answers with the status 200. To read an answer, use `ask_patroni`."""
+    return f"curl -sf -m 2 --cacert {layout.certificate('postgres', server).ca_path} {rest_url(server)}{path}"

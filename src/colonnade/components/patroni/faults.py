@@ -104,7 +104,7 @@ def removed_wal(server: Server) -> Fault:
     )
 
 
-def switchover(config: str, site: str, server: Server, rest: str, ca: str) -> Fault:
+def switchover(config: str, site: str, server: Server, is_primary: str) -> Fault:
     """No fault but a plan: measured like one."""
     return Fault(
         "patroni",
@@ -113,6 +113,6 @@ def switchover(config: str, site: str, server: Server, rest: str, ca: str) -> Fa
         "a planned switchover of the primary",
         inject=f"patronictl -c {config} switchover {site} --force --leader {server.name}",
         undo="true",
-        needs=f"curl -sf -m 2 -o /dev/null --cacert {ca} {rest}/primary || {{ echo it is not the primary; false; }}",
+        needs=f"{is_primary} >/dev/null || {{ echo it is not the primary; false; }}",
         safe=True,
     )

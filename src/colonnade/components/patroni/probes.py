@@ -29,9 +29,12 @@ from colonnade.model.probe import (
 )
 from colonnade.model.scripts import shell_script, sql_script
 from colonnade.model.site import Role, Server
+from colonnade.onhost.steps.patroni_probe import question
 
 UNIT = "patroni.service"
 PROGRESS = "/etc/colonnade/patroni/progress"
+# An older release may not have installed that program.
+PRINT_PROGRESS = f"[ ! -x {PROGRESS} ] || {PROGRESS}"
 REPLICAS = sql_script("components/patroni", "confirming-replicas")
 COMMIT = "SELECT 'committed' FROM pg_logical_emit_message(true, 'colonnade', 'status')"
 KILLED = 137
@@ -108,8 +111,7 @@ def read_promotion(server: str, output: Output) -> Result:
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     ca, url = layout.certificate("postgres", server).ca_path, rest_url(server)
-    member = shell_script("components/patroni", "ask-member", CA=ca, URL=f"{url}/patroni", PROGRESS=PROGRESS)
-    yield Probe("patroni", UNIT, member, read_member)
+    yield Probe("patroni", UNIT, question(f"{url}/patroni", ca, 2, unless_running=PRINT_PROGRESS), read_member)
     yield corruption.PROBE
     has_replicas = len(layout.with_role(Role.DB)) > 1
     is_asynchronous = layout.site.option(PatroniOptions).durability == "none"
@@ -117,8 +119,7 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     read = partial(read_commit, needs_replica)
     yield Probe("patroni", "commits", try_commit(layout.postgres), read, reads_timeouts=True)
     if has_replicas and is_asynchronous:
-        cluster = f"curl -s -m 2 --cacert {ca} {url}/cluster"
-        yield Probe("patroni", "promotion", cluster, partial(read_promotion, server.name))
+        yield Probe("patroni", "promotion", question(f"{url}/cluster", ca, 2), partial(read_promotion, server.name))
 
 
 def promotable(readings: tuple[Reading, ...]) -> bool:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from threading import Semaphore, Thread
 
 from colonnade.onhost.lib.commands import shell
@@ -11,16 +11,20 @@ from colonnade.onhost.lib.commands import shell
 IS_ACTIVE = re.compile(r"systemctl is-active ([\w@.-]+)")
 # The states for which `systemctl is-active` ends with 0, and its exit status for the others.
 ACTIVE, NOT_ACTIVE = ("active", "reloading", "refreshing"), 3
+Run = Callable[[str, float], tuple[int, str]]
 
 
-def run_commands(commands: Sequence[str], timeout: float, at_once: int | None = None) -> list[tuple[int, str]]:
+def run_commands(
+    commands: Sequence[str], timeout: float, at_once: int | None = None, run: Run = shell
+) -> list[tuple[int, str]]:
     """Returns the exit status and output of each command. `at_once` limits how many run at the same time.
 
     One systemctl answers all commands that only ask whether a unit is active.
     """
     units = {command: match[1] for command in commands if (match := IS_ACTIVE.fullmatch(command))}
     all_units = [f"systemctl is-active {' '.join(units.values())}"] if units else []
-    outputs = _side_by_side([*all_units, *(command for command in commands if command not in units)], timeout, at_once)
+    others = [command for command in commands if command not in units]
+    outputs = _side_by_side([*all_units, *others], timeout, at_once, run)
     if units:
         outputs |= zip(units, _of_each_unit(*outputs[all_units[0]], len(units)), strict=True)
     return [outputs[command] for command in commands]
@@ -34,7 +38,7 @@ def _of_each_unit(code: int, text: str, count: int) -> list[tuple[int, str]]:
     return [(0 if state in ACTIVE else NOT_ACTIVE, f"{state}\n") for state in states]
 
 
-def _side_by_side(commands: Sequence[str], timeout: float, at_once: int | None) -> dict[str, tuple[int, str]]:
+def _side_by_side(commands: Sequence[str], timeout: float, at_once: int | None, run: Run) -> dict[str, tuple[int, str]]:
     """Uses plain threads, because importing concurrent.futures costs as much as three probes."""
     outputs: dict[str, tuple[int, str]] = {}
     errors: list[Exception] = []
@@ -43,7 +47,7 @@ def _side_by_side(commands: Sequence[str], timeout: float, at_once: int | None) 
     def run_command(command: str) -> None:
         try:
             with turns:
-                outputs[command] = shell(command, timeout)
+                outputs[command] = run(command, timeout)
         except Exception as error:
             errors.append(error)
 

@@ -18,7 +18,7 @@ from threading import Lock
 from typing import Any, NoReturn
 
 from colonnade.onhost.lib.commands import shell
-from colonnade.onhost.steps.probe import run_commands
+from colonnade.onhost.steps.patroni_probe import run_with_patroni
 
 # Twice within the time after which the operator calls a server silent.
 BEAT = 0.5
@@ -70,7 +70,7 @@ class Watch:
         if "run" in request:
             self.reply({"ran": request["id"], "output": shell(*request["run"])})
         else:
-            self.reply({"look": request["id"], "outputs": run_commands(self.commands, self.timeout)})
+            self.reply({"look": request["id"], "outputs": run_with_patroni(self.commands, self.timeout)})
 
     def reply(self, answer: object) -> None:
         with self.lock:

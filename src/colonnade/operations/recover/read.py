@@ -11,7 +11,7 @@ from typing import Any
 from colonnade.components.etcd import api as etcd
 from colonnade.components.etcd.api import HEALTH_URL
 from colonnade.components.patroni import api as patroni
-from colonnade.components.patroni.api import POSTGRES_PORT, PROGRESS, REST_PORT, rest_url
+from colonnade.components.patroni.api import POSTGRES_PORT, PRINT_PROGRESS, REST_PORT, rest_url
 from colonnade.components.pgbackrest.api import REPOSITORY, STANZA
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
@@ -19,7 +19,7 @@ from colonnade.model.probe import TIMED_OUT
 from colonnade.model.recovery import LOST, UNFINISHED_RECOVERY
 from colonnade.model.site import Role, Server, Site
 from colonnade.onhost.steps.patroni_keys import read_patroni_keys
-from colonnade.onhost.steps.probe import run_commands
+from colonnade.onhost.steps.patroni_probe import question, run_with_patroni
 from colonnade.operations.recover.state import Cluster, Member, State, Voter
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
@@ -58,8 +58,8 @@ async def read_state(layout: Layout, fleet: Fleet, lost: Collection[str]) -> Sta
 async def _compare_etcd(site: Site, fleet: Fleet, names: list[str]) -> etcd.Comparison:
     if not names:
         return etcd.Comparison()
-    question = {"hashes": etcd.hashes_command({name: etcd.client_url(site.by_name[name]) for name in names})}
-    answers = await fleet.run_or_raise(lambda remote: _answers(remote, question), names[:1])
+    questions = {"hashes": etcd.hashes_command({name: etcd.client_url(site.by_name[name]) for name in names})}
+    answers = await fleet.run_or_raise(lambda remote: _answers(remote, questions), names[:1])
     return etcd.compare_hashes(answers[names[0]]["hashes"])
 
 
@@ -90,7 +90,7 @@ async def still_running(site: Site, fleet: Fleet, names: Iterable[str]) -> list[
 
 
 async def _answers(remote: Remote, questions: Mapping[str, str]) -> dict[str, str]:
-    outputs = await ask(remote, run_commands, commands=list(questions.values()), timeout=SECONDS) if questions else []
+    outputs = await ask(remote, run_with_patroni, list(questions.values()), SECONDS) if questions else []
     if any(code == TIMED_OUT for code, _ in outputs):
         raise UserError(remote.server.name, f"does not answer within {SECONDS} s", "run the command again")
     return {name: text.strip() for name, (_, text) in zip(questions, outputs, strict=True)}
@@ -111,8 +111,8 @@ def _questions(layout: Layout, server: Server) -> dict[str, str]:
         questions |= {
             "data": f"[ ! -e {layout.postgres.data}/global/pg_control ] || echo yes",
             "unit": _unit_state("patroni"),
-            "member": f"curl -s -m 10 --cacert {ca} {rest_url(server)}/patroni",
-            "progress": f"[ ! -x {PROGRESS} ] || {PROGRESS}",
+            "member": question(f"{rest_url(server)}/patroni", ca, 10),
+            "progress": PRINT_PROGRESS,
             "repository": f"[ ! -e {ARCHIVE_INFO} ] || echo yes",
             "held": f"[ ! -e {UNFINISHED_RECOVERY} ] || echo yes",
             "configured": f"[ ! -e {patroni.CONFIG} ] || echo yes",
