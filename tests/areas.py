@@ -73,7 +73,7 @@ AREAS = {
         + _in("lab/guestbook", "deploy reboot patch"),
         "components/haproxy components/nginx components/local_proxy apply/drain operations/deploy/health_gate "
         "operations/deploy/gate_ operations/deploy/step_back onhost/steps/https "
-        "operations/drain cli/drain onhost/steps/release onhost/steps/worker "
+        "operations/drain cli/drain onhost/steps/drains onhost/steps/release onhost/steps/worker "
         "operations/deploy/deploy.py operations/deploy/fleet_state operations/deploy/releases operations/deploy/roll "
         "operations/deploy/server_ components/shared/generations components/shared/haproxy "
         "operations/patch/order",

@@ -1,12 +1,15 @@
-"""Who keeps work away from whom, and that the shell commands do it: a fake socat records the commands."""
+"""Who keeps work away from whom, and that the shell commands do it: a fake HAProxy records the commands."""
 
 from __future__ import annotations
 
 import json
 import os
 import re
+import socket
+import socketserver
 import subprocess
-from collections.abc import Callable
+import threading
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -14,20 +17,32 @@ import pytest
 
 from colonnade.apply.drain.plan import drains_before_stop, drains_of
 from colonnade.components.base import PROGRAMS
-from colonnade.components.base.leases import drain_script, drained_by_operator, hold_script, lease_unit, undrain_script
+from colonnade.components.base.leases import (
+    drain_script,
+    drained_by_operator,
+    hold_script,
+    lease_unit,
+    step_definition,
+    undrain_script,
+)
+from colonnade.components.deploy_keys.grant import DRAIN_STEP
 from colonnade.components.keepalived import haproxy_watch
-from colonnade.components.local_proxy import CONFIG, DRAINED, worker_drains
+from colonnade.components.local_proxy import CONFIG, DRAINED, SOCKET, worker_drains
 from colonnade.components.shared.haproxy_admin import Backend, Member, nothing_in_flight_anywhere
 from colonnade.design import design
-from colonnade.model.drain import Drain
+from colonnade.model.drain import STEP, Drain
 from colonnade.model.resources import File
 from colonnade.model.site import Role
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.files import NEW
+from colonnade.onhost.lib.haproxy import ask_haproxy
 from colonnade.onhost.steps.candidates import LEASES
+from colonnade.onhost.steps.drains import tell_haproxy
 from tests.sites import NAMES, VAULT, designed, example, file_of, measured
 
 Shell = Callable[[str], int]
 SOCAT = """#!/bin/sh
-cat >>{commands}
+cat >/dev/null
 cat {answer}
 exit $(cat {code})
 """
@@ -119,7 +134,7 @@ def shell(tmp_path: Path) -> Shell:
         (tmp_path / name).write_text(text)
     tools = tmp_path / "bin"
     tools.mkdir()
-    socat = SOCAT.format_map({name: tmp_path / name for name in ("commands", "answer", "code")})
+    socat = SOCAT.format_map({name: tmp_path / name for name in ("answer", "code")})
     # The real one would end what a busy computer has not even started.
     for name, text in {"socat": socat, "timeout": '#!/bin/sh\nshift\nexec "$@"\n'}.items():
         (tools / name).write_text(text)
@@ -127,16 +142,25 @@ def shell(tmp_path: Path) -> Shell:
 
     def run(script: str) -> int:
         path = {**os.environ, "PATH": f"{tools}:{os.environ['PATH']}"}
-        return subprocess.run(["/bin/sh", "-c", script], env=path, timeout=60).returncode
+        return subprocess.run(["/bin/sh", "-c", f"{step_definition()}\n{script}"], env=path, timeout=60).returncode
 
     return run
 
 
 @pytest.fixture
-def backend(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Backend:
-    monkeypatch.setattr("colonnade.components.shared.haproxy_admin.FOLDER", str(tmp_path / "drained"))
+def backend(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Backend]:
+    class Admin(socketserver.StreamRequestHandler):
+        def handle(self) -> None:
+            with (tmp_path / "commands").open("ab") as commands:
+                commands.write(self.rfile.readline())
+            self.wfile.write((tmp_path / "answer").read_bytes())
+
     members = (Member("app1-1", 8001, 100, tls=True), Member("app1-2", 8002, 100, tls=False))
-    return Backend("app-web", members, "/run/none.sock", str(tmp_path / "drained/endpoints"))
+    path = str(tmp_path_factory.mktemp("run") / "admin")
+    with socketserver.UnixStreamServer(path, Admin) as haproxy:
+        threading.Thread(target=haproxy.serve_forever, args=(0.01,)).start()
+        yield Backend("app-web", members, path, str(tmp_path / "drained/endpoints"))
+        haproxy.shutdown()
 
 
 def test_out_is_told_and_written_down_once_however_often(shell: Shell, backend: Backend, tmp_path: Path) -> None:
@@ -164,7 +188,7 @@ def test_the_port_of_a_worker_is_the_one_that_haproxy_has(shell: Shell, backend:
     (tmp_path / "haproxy.cfg").write_text(file_of(design(site, VAULT, facts), "a", CONFIG))
     drain, *_ = worker_drains(designed("pair").layout, site.by_name["a"], second)
     script = drain.drain.replace(CONFIG, str(tmp_path / "haproxy.cfg")).replace(DRAINED, backend.file)
-    assert " 8101 " in script and shell(script) == 0
+    assert " 8101 " in script and shell(script.replace(SOCKET, backend.socket)) == 0
     ports = {words[3]: words[18] for words in map(str.split, Path(backend.file).read_text().splitlines()[1:])}
     assert [port for name, port in ports.items() if name.startswith("a-1")] == ["8301", "8351"]
 
@@ -186,19 +210,38 @@ def test_leases_that_end_together_undrain_their_own_servers_and_no_other(shell: 
     assert re.findall(r"app\d+-\d", Path(backend.file).read_text()) == ["app1-1", "app1-2"]
 
 
-def test_one_that_does_not_run_finds_it_in_the_file(shell: Shell, backend: Backend, tmp_path: Path) -> None:
-    (tmp_path / "code").write_text("1")
+def test_a_lease_of_an_earlier_release_keeps_others_from_the_file(shell: Shell, backend: Backend) -> None:
     assert shell(backend.drain) == 0
-    assert shell(backend.is_drained) == 0
+    earlier = f"exec 9<{backend.file}.lock; flock 9"
+    assert shell(f"{earlier}; {{ exec 9<&-; {backend.undrain}; }} & sleep 1; {backend.is_drained}") == 0
+    assert shell(f"for _ in $(seq 300); do {backend.is_drained} || exit 0; sleep 0.1; done; false") == 0
 
 
-@pytest.mark.parametrize(("answer", "code"), [("Permission denied\n", "0"), ("", "124")])
-def test_one_that_refuses_or_hangs_is_a_failure(
-    shell: Shell, backend: Backend, tmp_path: Path, answer: str, code: str
-) -> None:
-    (tmp_path / "answer").write_text(answer)
-    (tmp_path / "code").write_text(code)
-    assert shell(backend.drain) != 0
+@pytest.mark.parametrize("has_run", [False, True])
+def test_one_that_does_not_run_finds_it_in_the_file(shell: Shell, backend: Backend, has_run: bool) -> None:
+    stopped = replace(backend, socket=f"{backend.socket}2")
+    if has_run:
+        with socket.socket(socket.AF_UNIX) as left:
+            left.bind(stopped.socket)
+    assert shell(stopped.drain) == 0
+    assert shell(stopped.is_drained) == 0
+
+
+def test_one_that_refuses_is_a_failure(shell: Shell, backend: Backend, tmp_path: Path) -> None:
+    (tmp_path / "answer").write_text("Permission denied\n")
+    assert shell(backend.drain) == 1
+
+
+def test_one_that_hangs_is_a_failure(tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(ask_haproxy, "__defaults__", (0.05,))
+    path = str(tmp_path_factory.mktemp("run") / "admin")
+    with socket.socket(socket.AF_UNIX) as haproxy:
+        haproxy.bind(path)
+        haproxy.listen(0)
+        # The second connection finds the queue full.
+        for _ in range(2):
+            with pytest.raises(Failed, match="HAProxy does not answer"):
+                tell_haproxy(path, "set server app-web/app1-1 state drain")
 
 
 def test_one_that_haproxy_does_not_know_yet_is_drained_after_the_reload(
@@ -249,7 +292,8 @@ class Place:
     drain: Drain
 
     def run(self, script: str) -> int:
-        return self.shell(script.replace(LEASES, f"{self.folder}/leases"))
+        own = script.replace(LEASES, f"{self.folder}/leases")
+        return self.shell(f"unset -f {STEP}; unset definition\n{own}")
 
 
 @pytest.fixture
@@ -306,6 +350,37 @@ def test_who_cannot_be_undrained_after_boot_is_tried_again(place: Place) -> None
     place.armed.unlink()
     assert place.run(after_boot(place)) != 0
     assert len(list((place.folder / "leases").iterdir())) == 1
+
+
+def test_a_lease_that_a_power_cut_left_half_written_is_not_run(place: Place) -> None:
+    assert place.run(drain_script(place.drain, 60)) == 0
+    (lease,) = (place.folder / "leases").iterdir()
+    lease.rename(f"{lease}{NEW}")
+    assert place.run(drain_script(place.drain, None)) == 0
+    assert place.run(after_boot(place)) == 0
+    assert place.drained.exists()
+
+
+def test_nothing_is_drained_without_its_lease(place: Place) -> None:
+    (place.folder / "leases").write_text("")
+    assert place.run(drain_script(place.drain, 60)) == 1
+    assert not place.drained.exists()
+
+
+def test_the_lease_of_a_deploy_key_needs_no_file_of_the_apply(place: Place, backend: Backend) -> None:
+    site = example("pair")
+    site = replace(site, apps=(replace(site.apps[0], deploy_keys=("ssh-ed25519 AAAA",)), *site.apps[1:]))
+    applied, definition = design(site, VAULT, measured(site)), place.folder / "drain-step"
+    definition.write_text(file_of(applied, "a", DRAIN_STEP))
+    grant = file_of(applied, "a", f"/etc/colonnade/deploy-keys/accounts/{site.apps[0].name}/grant.json")
+    assert "python3 -IS -c" not in grant
+    script = json.loads(grant)["step"]["drain b 0"][0].replace("@ARGUMENT@", "60").replace(CONFIG, "/dev/null")
+    script = script.replace(DRAINED, backend.file).replace(SOCKET, backend.socket)
+    assert place.run(script.replace(DRAIN_STEP, str(definition))) == 0
+    assert " b-1" in Path(backend.file).read_text() and "--on-active=60s" in place.armed.read_text()
+    definition.unlink()
+    assert place.run(f"$(grep -o '/bin/sh .*' {place.armed})") == 0
+    assert Path(backend.file).read_text() == "1\n" and list((place.folder / "leases").iterdir()) == []
 
 
 def after_boot(place: Place) -> str:

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.components.app.workers import port
+from colonnade.components.base.api import drain_script, undrain_script
 from colonnade.components.custom_domains.api import ROUTES
 from colonnade.components.haproxy.api import RECENT, own_headers, turn_off, turn_on
 from colonnade.components.local_proxy.api import GATE_HEADER, SOCKET, gate_password, worker_drains
@@ -303,7 +304,7 @@ def test_each_step_of_a_generation_empties_the_cache_of_its_app_alone(server, pa
         wait_for_versions(server)
         return server.ask(page).body != before
 
-    assert server.succeeds(new.drain)
+    assert server.succeeds(drain_script(new, None))
     assert server.succeeds(f"setsid {relay} </dev/null & echo $! >/tmp/relay")
     wait_for_instance(server, "a-1b.http", "DRAIN")
     wait_for_versions(server)
@@ -311,8 +312,8 @@ def test_each_step_of_a_generation_empties_the_cache_of_its_app_alone(server, pa
     late = f"{CURL} -H 'X-Wait-For: /tmp/late' -o /tmp/answer https://{DOMAIN}{page}-late"
     assert server.succeeds(f"mkfifo /tmp/late /tmp/go; {late} & (exec 3>/tmp/late; touch /tmp/here; cat /tmp/go) &")
     wait_until(server, "test -e /tmp/here")
-    assert empties(new.undrain, "a-1b.http", "UP")
-    assert empties(old.drain, "a-1.http", "DRAIN")
+    assert empties(undrain_script(new), "a-1b.http", "UP")
+    assert empties(drain_script(old, None), "a-1.http", "DRAIN")
     assert server.succeeds("echo >/tmp/go")
     wait_until(server, "test -s /tmp/answer")
     assert "x-wait-for" not in server.ask(f"{page}-late").echo["headers"]
@@ -320,7 +321,7 @@ def test_each_step_of_a_generation_empties_the_cache_of_its_app_alone(server, pa
     assert is_cached(server, page)
     assert empties("kill -- -$(cat /tmp/relay)", "a-1b.http", "DOWN")
     assert not is_cached(server, page), "a drained worker has filled the cache"
-    assert server.succeeds(old.undrain)
+    assert server.succeeds(undrain_script(old))
     wait_for_versions(server)
     assert is_cached(server, page)
     assert server.ask(f"/docs{page}").body == docs

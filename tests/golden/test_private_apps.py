@@ -11,6 +11,7 @@ import pytest
 
 from colonnade.apply.drain.plan import drains_of
 from colonnade.components.app.environment import environment
+from colonnade.components.base.api import drain_script, undrain_script
 from colonnade.components.haproxy.own_requests import own_headers
 from tests.golden.running_server import ADDRESS, DOMAIN, Answer, RunningServer, running
 from tests.golden.test_accepted import root  # noqa: F401
@@ -89,9 +90,9 @@ def test_a_drained_web_server_is_out_for_callers_too(server: RunningServer) -> N
     drains = [d for d in drains_of(layout, layout.site.by_name["a"]) if (d.component, d.run_on) == ("nginx", "a")]
     rows = "echo show stat | socat stdio /run/colonnade-endpoints/admin.sock"
     is_out = f"[ $({rows} | grep -cE '^(bodies-)?private,a,.*,DRAIN') = 2 ]"
-    assert all(server.succeeds(drain.drain) and server.succeeds(drain.is_idle) for drain in drains)
+    assert all(server.succeeds(drain_script(drain, None)) and server.succeeds(drain.is_idle) for drain in drains)
     assert server.succeeds(is_out)
     # It is the last one.
     assert call(server, url(server), "/").status == 200
-    assert all(server.succeeds(drain.undrain) for drain in drains)
+    assert all(server.succeeds(undrain_script(drain)) for drain in drains)
     assert not server.succeeds(is_out)

@@ -6,6 +6,8 @@ from dataclasses import dataclass
 
 HOLD_SECONDS = 180
 """For which the workers of a candidate stay drained: three times their own lease. docs/design/releases.md"""
+STEP = "drain_step"
+"""A shell function that runs onhost/steps/drains.py. A Drain's `drain` and `undrain` may call it."""
 
 
 @dataclass(frozen=True, slots=True)

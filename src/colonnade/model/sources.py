@@ -45,6 +45,11 @@ def source_text(module: str) -> str:
     return path.read_text()
 
 
+def without_comments(text: str) -> str:
+    """Returns a source without comments and short docstrings: it is most of what a deploy of one line sends."""
+    return re.sub(r'(?m)^( *)""".*"""$', r"\1''", re.sub(r"(?m)^ *# .*", "", text))
+
+
 def source_files(program: str) -> dict[str, str]:
     """Returns the text of each needed module by its path, such as `colonnade/errors.py`, and the SQL that they read."""
     modules = [path for path in map(source_path, needed_modules(program)) if path]

@@ -10,7 +10,7 @@ import shlex
 from collections.abc import Callable
 from functools import cache
 
-from colonnade.model.sources import source_files
+from colonnade.model.sources import source_files, without_comments
 from colonnade.onhost.lib import answers
 from colonnade.onhost.lib.archives import pack_step
 
@@ -26,7 +26,8 @@ START = (
 def step_program(step: Callable[..., object], *arguments: object) -> bytes:
     """Returns a zip file that Python runs: it calls the step."""
     files = {**source_files(answers.__name__), **source_files(step.__module__)}
-    return pack_step(files, step.__module__, step.__name__, *arguments)
+    short = {path: without_comments(text) if path.endswith(".py") else text for path, text in files.items()}
+    return pack_step(short, step.__module__, step.__name__, *arguments)
 
 
 @cache

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any, ParamSpec, TypeVar
 
 from colonnade.errors import UserError
-from colonnade.model.sources import needed_modules, source_text
+from colonnade.model.sources import needed_modules, source_text, without_comments
 from colonnade.remote.connection import AgentProcess, KeyRemote, Remote
 from colonnade.remote.login import unreachable
 from colonnade.version import VERSION
@@ -166,9 +166,7 @@ def _line(request: Mapping[str, Any], modules: Iterable[str], *, more: bool) -> 
 
 @cache
 def _source(module: str) -> str:
-    """Returns the source without comments and short docstrings: it is most of what a deploy of one line sends."""
-    text = source_text(module)
-    return re.sub(r'(?m)^( *)""".*"""$', r"\1''", re.sub(r"(?m)^ *# .*", "", text))
+    return without_comments(source_text(module))
 
 
 def _result(remote: Remote, line: bytes) -> Any:

@@ -6,6 +6,7 @@ from colonnade.components.base.leases import (
     drained_by_operator,
     hold_script,
     leased_drain_script,
+    step_definition,
     undrain_script,
 )
 from colonnade.components.base.operators import KEY_FILES
@@ -18,5 +19,6 @@ __all__ = [
     "hold_script",
     "journal_bytes",
     "leased_drain_script",
+    "step_definition",
     "undrain_script",
 ]

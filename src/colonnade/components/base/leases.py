@@ -3,10 +3,23 @@
 from __future__ import annotations
 
 import hashlib
+import shlex
+from functools import cache
 
-from colonnade.model.drain import HOLD_SECONDS, Drain
-from colonnade.model.scripts import shell_script
+from colonnade.model.drain import HOLD_SECONDS, STEP, Drain
+from colonnade.model.step_programs import step_command
 from colonnade.onhost.steps.candidates import LEASES
+from colonnade.onhost.steps.drains import run_drain_step
+
+
+@cache
+def step_definition() -> str:
+    """Returns a shell command that defines STEP with its program, so that it works whichever release has applied.
+
+    The variable keeps the text for a lease: a script carries the program once, however often it calls STEP.
+    """
+    function = f'{STEP}() {{ {step_command(run_drain_step)} "$@"; }}'
+    return f'definition={shlex.quote(function)}; eval "$definition"'
 
 
 def lease_unit(drain: Drain) -> str:
@@ -19,7 +32,7 @@ def lease_unit(drain: Drain) -> str:
 def drain_script(drain: Drain, lease: float | None) -> str:
     """A shell script. With a lease (seconds) the server's own systemd undrains it when the lease ends, or at boot."""
     if lease is None:
-        return f"{_end_lease(drain)}\n{drain.drain}"
+        return _with_step(f"{_end_lease(drain)}\n{drain.drain}")
     return leased_drain_script(drain, f"{lease:.0f}")
 
 
@@ -29,13 +42,13 @@ def hold_script(drain: Drain) -> str:
 
 
 def leased_drain_script(drain: Drain, seconds: str, at_boot: str = "undrain") -> str:
-    lease = {"FOLDER": LEASES, "UNIT": lease_unit(drain), "LEASE": seconds, "AT_BOOT": at_boot}
-    arm = shell_script("components/base", "arm-lease", UNDRAIN=drain.undrain, **lease)
-    return f"{_end_lease(drain)}\n{arm} && {drain.drain}"
+    undrain = f'"$definition; "{shlex.quote(drain.undrain)}'
+    arm = f"{STEP} arm-lease {_lease_file(drain)} {seconds} {at_boot} {undrain}"
+    return _with_step(f"{_stop_timer(drain)}\n{arm} && {drain.drain}")
 
 
 def undrain_script(drain: Drain) -> str:
-    return f"{drain.undrain} && {{ {_end_lease(drain)}; }}"
+    return _with_step(f"{drain.undrain} && {{ {_end_lease(drain)}; }}")
 
 
 def drained_by_operator(drain: Drain) -> str:
@@ -43,11 +56,19 @@ def drained_by_operator(drain: Drain) -> str:
     return f"{{ {drain.is_drained}; }} && ! test -e {_lease_file(drain)}"
 
 
+def _with_step(script: str) -> str:
+    return f"{{ {step_definition()}\n{script}\n}}"
+
+
 def _lease_file(drain: Drain) -> str:
     return f"{LEASES}/{lease_unit(drain)}"
 
 
 def _end_lease(drain: Drain) -> str:
+    return f"rm -f {_lease_file(drain)}; {_stop_timer(drain)}"
+
+
+def _stop_timer(drain: Drain) -> str:
     """Also stops the service: the timer may just have started it, and it would undo the next drain."""
     unit = lease_unit(drain)
-    return f"rm -f {_lease_file(drain)}; systemctl --quiet stop {unit}.timer {unit}.service 2>/dev/null || true"
+    return f"systemctl --quiet stop {unit}.timer {unit}.service 2>/dev/null || true"

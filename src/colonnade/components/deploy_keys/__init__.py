@@ -6,7 +6,8 @@ import json
 from collections.abc import Iterable
 from functools import cache
 
-from colonnade.components.deploy_keys.grant import grant
+from colonnade.components.base.api import step_definition
+from colonnade.components.deploy_keys.grant import DRAIN_STEP, grant
 from colonnade.components.shared.managed import MANAGED
 from colonnade.components.shared.programs import python_program, script
 from colonnade.model.app import App
@@ -14,7 +15,7 @@ from colonnade.model.component import Component
 from colonnade.model.deploy_key import deploy_account
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Package, Resource, User
-from colonnade.model.site import Server, host_port
+from colonnade.model.site import Role, Server, host_port
 
 ROOT = "/etc/colonnade/deploy-keys"
 LOGIN, SERVE = f"{ROOT}/login", f"{ROOT}/serve"
@@ -24,6 +25,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     apps = [app for app in layout.site.apps if app.deploy_keys]
     if apps:
         yield from _programs()
+    if apps and server.has(Role.WEB):
+        yield File(DRAIN_STEP, f"# {MANAGED}\n{step_definition()}\n")
     for app in apps:
         account, home = deploy_account(app), f"{ROOT}/accounts/{app.name}"
         # sshd starts a forced command with the account's shell.

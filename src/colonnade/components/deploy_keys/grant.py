@@ -19,6 +19,7 @@ from colonnade.components.base.api import (
     drained_by_operator,
     hold_script,
     leased_drain_script,
+    step_definition,
     undrain_script,
 )
 from colonnade.components.haproxy.api import PASS_HEADER, deploy_passes
@@ -47,6 +48,8 @@ from colonnade.onhost.programs.deploy_keys.grant import (
     Workers,
 )
 
+DRAIN_STEP = "/etc/colonnade/deploy-keys/drain-step"
+"""Has the `step_definition`, which a grant would otherwise repeat eight times for each app server."""
 RECORDED = ("deploy", "rollback")
 # As Prometheus's text format has them.
 NUMBER = r"[0-9]{1,12}(\.[0-9]{1,9})?"
@@ -106,7 +109,9 @@ def _drains(layout: Layout, web: Server, app: App) -> Scripts:
                 "undrain": (undrain_script(drain), ""),
                 "drained": (f"if {drained_by_operator(drain)}; then echo yes; fi", ""),
             }
-            steps |= {drain_step(action, server.name, generation): step for action, step in scripts.items()}
+            for action, (script, pattern) in scripts.items():
+                short = script.replace(step_definition(), f". {DRAIN_STEP}")
+                steps[drain_step(action, server.name, generation)] = (short, pattern)
     return steps
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 import shlex
 from dataclasses import asdict, dataclass
 
+from colonnade.model.drain import STEP
 from colonnade.model.scripts import shell_script
 
 # The balancer's; where Debian's HAProxy makes it.
@@ -77,18 +78,10 @@ class Backend:
         return " && ".join(f"grep -q '^0 {self.name} 0 {m.name} ' {self.file}" for m in self.members)
 
     def _set(self, state: str, lines: str) -> str:
-        return shell_script(
-            "components/shared",
-            "set-haproxy-servers",
-            FOLDER=FOLDER,
-            FILE=self.file,
-            PATTERN=f"^0 {self.name} 0 ({'|'.join(m.name for m in self.members)}) ",
-            STATES=lines,
-            CONFIG=self.config,
-            BACKEND=self.name,
-            SOCKET=self.socket,
-            COMMANDS="; ".join(f"set server {self.name}/{m.name} state {state}" for m in self.members),
-        )
+        pattern = f"^0 {self.name} 0 ({'|'.join(m.name for m in self.members)}) "
+        commands = "; ".join(f"set server {self.name}/{m.name} state {state}" for m in self.members)
+        words = (self.file, pattern, lines, self.config, self.name, self.socket, commands)
+        return f"{STEP} set-servers {shlex.join(words)}"
 
 
 def admin_command(socket: str, words: str) -> str:

@@ -6,6 +6,8 @@ set -u
 status=0
 for lease in "$LEASES"/*; do
     [ -e "$lease" ] || continue
+    # A power cut has left it half written, before its drain began.
+    case $lease in *.colonnade-new) continue ;; esac
     systemctl --quiet is-active "${lease##*/}.timer" || /bin/sh "$lease" || status=1
 done
 exit $status

@@ -1,0 +1,70 @@
+"""Arms the lease of a drain, and sets the state of HAProxy's servers. Each drain sends this module: keep it small."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.files import exclusive, text_or_empty, write_atomically
+from colonnade.onhost.lib.haproxy import ask_haproxy
+
+LOCK_SECONDS = 120
+# Such a server gets no traffic: it is new in the design, or was removed.
+UNKNOWN = ("No such server.", "No such backend.")
+
+
+def run_drain_step(name: str, *words: str) -> None:
+    (arm_lease if name == "arm-lease" else set_servers)(*words)
+
+
+def arm_lease(file: str, seconds: str, at_boot: str, undrain: str) -> None:
+    """Stores the shell command `undrain` in the file, and starts a timer of the same name that runs the file.
+
+    A boot runs the file without an argument. If `at_boot` is `renew`, that starts the timer again.
+    """
+    folder, unit = os.path.split(file)
+    timer = ["systemd-run", "--quiet", "--collect", f"--unit={unit}", f"--on-active={seconds}s"]
+    timer += ["--timer-property=AccuracySec=1s", "/bin/sh", file, "ended"]
+    renew = f"[ $# = 1 ] || exec {' '.join(timer)}\n" if at_boot == "renew" else ""
+    os.makedirs(folder, exist_ok=True)
+    write_atomically(file, f"{renew}{{ {undrain}\n}} && rm -f {file}\n")
+    subprocess.run(timer, check=True)
+
+
+def set_servers(file: str, pattern: str, states: str, config: str, backend: str, socket: str, commands: str) -> None:
+    """Replaces the state file's lines that match the pattern by `states`, then sends the commands to HAProxy."""
+    os.makedirs(os.path.dirname(file), exist_ok=True)
+    try:
+        # Several leases can end at once. Those of earlier releases take the same lock, with flock(1).
+        lock = exclusive(f"{file}.lock", LOCK_SECONDS)
+    except BlockingIOError:
+        raise Failed(f"{file} is still locked after {LOCK_SECONDS} s") from None
+    with lock:
+        # The first line is the version of the format.
+        lines = [line for line in text_or_empty(file).splitlines() if not re.match(pattern, line)] or ["1"]
+        ports = server_ports(text_or_empty(config), backend) if states else {}
+        for fields in map(str.split, states.splitlines()):
+            fields[18] = ports.get(fields[3], fields[18])
+            lines.append(" ".join(fields))
+        write_atomically(file, "\n".join(lines) + "\n")
+        tell_haproxy(socket, commands)
+
+
+def server_ports(config: str, backend: str) -> dict[str, str]:
+    """Returns the port of each server that HAProxy's configuration has in the backend."""
+    section = re.search(rf"^backend {re.escape(backend)}(?!\S).*((?:\n(?![a-z]).*)*)", config, re.MULTILINE)
+    return dict(re.findall(r"^ +server +(\S+) +\S*:(\d+)", section[1], re.MULTILINE)) if section else {}
+
+
+def tell_haproxy(socket: str, commands: str) -> None:
+    """Raises Failed if HAProxy refuses or hangs. A HAProxy that does not run reads the state file when it starts."""
+    try:
+        answer = ask_haproxy(socket, commands)
+    except (FileNotFoundError, ConnectionError):
+        return
+    except OSError as error:
+        raise Failed(f"HAProxy does not answer at {socket}: {error}") from None
+    if refusals := [line for line in answer.splitlines() if line and line not in UNKNOWN]:
+        raise Failed("\n".join(refusals))
