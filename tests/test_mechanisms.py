@@ -199,9 +199,8 @@ def test_one_module_has_the_text(pattern, second_versions, owner):
 
 
 def test_scripts_take_their_durable_write_from_the_model():
-    """The exception keeps HAProxy's state. Leases and the grants of deploy keys store its text."""
     files = {str(path.relative_to(SOURCE)) for path in SOURCE.rglob("*.sh") if SHELL_WRITE.search(path.read_text())}
-    assert files == {"components/shared/scripts/set-haproxy-servers.sh"}
+    assert files == set()
 
 
 def writes_and_renames(source: str) -> bool:
@@ -217,7 +216,6 @@ def test_servers_replace_files_with_write_atomically():
 
 
 CONDITION = re.compile(r"(?m)(?:^|[;|&(!]) *(?:if|elif|case|until|while(?! (?:IFS=\S* )?read)|\[\[?) ")
-IN_DESIGN = "docs/design/engine.md has the reason"
 BRANCHING_SCRIPTS = {
     "database-disk": "only reads",
     "keep-connections": "a fixed sequence, and a wait",
@@ -225,7 +223,6 @@ BRANCHING_SCRIPTS = {
     "old-copies": "only reads",
     "read-dump": "its variables choose a pipeline",
     "rehearse-app": "a fixed sequence, and a wait",
-    "set-haproxy-servers": IN_DESIGN,
     "unfinished": "prints marks, and runs each lease",
     "unfinished-changes": "only reads",
 }
