@@ -45,7 +45,7 @@ GATE = Area(
     "cli/__init__ cli/apply cli/check cli/deploy cli/explain cli/lab cli/plan cli/releases cli/rollback cli/schema "
     "cli/status apply/__init__ apply/database_notes apply/facts apply/file_diffs apply/plan apply/read apply/scripts "
     "apply/side_effects onhost/__init__ onhost/steps/apply onhost/steps/content onhost/steps/lock "
-    "onhost/steps/plan_steps onhost/steps/probe "
+    "onhost/steps/plan_steps onhost/steps/probe onhost/steps/patroni_probe "
     "onhost/steps/read.py onhost/steps/replace_files onhost/lib/ onhost/steps/__init__ onhost/programs/__init__ "
     "operations/__init__ operations/deploy/__init__ "
     "operations/opening operations/operator operations/scripts operations/selection operations/session "
@@ -118,7 +118,7 @@ AREAS = {
     "corruption": Area(
         _in("daemons", "corruption") + _in("lab/healing", "corruption"),
         "components/patroni/corruption onhost/programs/patroni/corruption onhost/programs/patroni/pages "
-        "onhost/programs/patroni/copy_anew components/patroni/programs/rewind",
+        "onhost/programs/patroni/copy_anew onhost/programs/patroni/rewind",
     ),
     "dashboard": Area(
         _in("lab", "dashboard"),
@@ -251,7 +251,7 @@ AREAS = {
         "onhost/programs/patroni/before_promotion onhost/lib/patroni onhost/lib/etcd onhost/lib/https "
         "onhost/programs/patroni/on_role_change onhost/programs/patroni/reload_tags onhost/programs/patroni/reset "
         "onhost/programs/patroni/forget onhost/steps/patroni_keys "
-        "onhost/programs/patroni/hang_detector components/patroni/programs/rewind "
+        "onhost/programs/patroni/hang_detector onhost/programs/patroni/rewind "
         "onhost/programs/pgbouncer/reconnect",
     ),
     "reads": Area(
