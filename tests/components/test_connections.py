@@ -89,8 +89,19 @@ def test_the_socket_goes_with_the_port_and_only_to_an_app_that_asks(pool, folder
     assert "DATABASE_SOCKET_HOST" not in dict(environment(layout, app))
 
 
-def test_an_image_sees_the_sockets_but_not_in_a_rehearsal():
-    (app,) = laid_out(env=(("DB", "${DATABASE_SOCKET_HOST}"),)).site.apps
+def test_a_migration_and_a_trial_get_the_port_of_the_cache_in_place_of_its_socket():
+    layout = laid_out(env=(("CACHE", "${REDIS_SOCKET_URL}"),))
+    (app,) = layout.site.apps
+    workers, password = dict(environment(layout, app)), VAULT.password("valkey/web")
+    assert workers["CACHE"] == f"unix://web:{password}@/run/colonnade-endpoints/cache-web/valkey.sock?db=0"
+    assert dict(environment(layout, app, Client.MIGRATIONS))["CACHE"] == workers["REDIS_URL"]
+    assert dict(environment(layout, app, has_socket=False))["CACHE"] == workers["REDIS_URL"]
+    assert "REDIS_SOCKET_URL" not in workers
+
+
+@pytest.mark.parametrize("reference", ["${DATABASE_SOCKET_HOST}", "${REDIS_SOCKET_URL}"])
+def test_an_image_sees_the_sockets_but_not_in_a_rehearsal(reference):
+    (app,) = laid_out(env=(("ADDRESS", reference),)).site.apps
     app = replace(app, image=ContainerImage(dockerfile="Dockerfile"))
     assert MOUNT_SOCKETS in unit_properties(app, "current")
     assert MOUNT_SOCKETS not in unit_properties(replace(app, env=()), "current")

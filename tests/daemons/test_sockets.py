@@ -68,15 +68,17 @@ def site(root, tmp_path_factory) -> Iterator[Site]:
         for app in ("web", "api"):
             add_app(server, app)
         server.sql("CREATE EXTENSION IF NOT EXISTS pg_stat_statements")
+        layout = designed_site(folder, "a", OTHER_APP).layout
         # What systemd and `apply` do.
         server.run(
-            f"""install -d -o {local_proxy.USER} /run/colonnade-endpoints; {local_proxy.MAKE_POOLS_FOLDER}
+            f"""install -d -o {local_proxy.USER} /run/colonnade-endpoints
+            {"; ".join(local_proxy.make_socket_folders(layout.site))}
             {NOTHING.format(file=local_proxy.DRAINED)}
             mode=$(sed -n 's/^RuntimeDirectoryMode=//p' /etc/systemd/system/pgbouncer.service.d/* | tail -n 1)
             install -d -o pgbouncer -m $mode {pgbouncer.SOCKETS}"""
         )
         server.start("proxy", f"{AS_PROXY} haproxy -db -f {local_proxy.CONFIG}")
-        logins = app_logins(designed_site(folder, "a", OTHER_APP).layout)
+        logins = app_logins(layout)
         site = Site(server, logins["web"][0], logins["api"][0])
         try:
             site.start_pgbouncer()
@@ -125,6 +127,12 @@ def test_an_app_gets_its_own_database_with_its_password_and_nothing_else(site):
     assert "Peer authentication failed" in site.query(host="/run/postgresql", port=5432, user="web")
     assert "rejects" in site.query(account=AS_POOL, host=POOLS_FOLDER, port=PRIMARY_PORT, dbname="postgres")
     assert not site.server.succeeds(f"{AS_APP} ls {pgbouncer.SOCKETS}")
+
+
+def test_only_its_own_app_may_connect_to_the_socket_of_a_cache(site):
+    connect = f"{AS_APP} socat -u /dev/null UNIX-CONNECT:/run/colonnade-endpoints"
+    assert site.server.succeeds(f"{connect}/cache-web/valkey.sock")
+    assert "Permission denied" in site.server.run(f"{connect}/cache-api/valkey.sock 2>&1 || true")
 
 
 def test_doctor_can_tell_the_pool_of_an_app_from_its_sessions(site):

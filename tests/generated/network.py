@@ -34,7 +34,7 @@ ADDRESSES = [
 LISTENS = re.compile(r"^\s*(bind|listen:?) |^ETCD_LISTEN|(listen-address=|--metrics )$")
 """What comes before an address at which the file's daemon listens."""
 LISTENS_AT_PORT = re.compile(r'(?:PORT="|tls-port |listen_port = |  listen: \S+,\S+:|  ?"port": )(\d+)[",]?')
-SOCKET = re.compile(r"(bind |stats socket |ListenStream=)?(?:unix[@:]|(?<=[ =]))(/run/colonnade[\w./-]*\.sock)\b")
+SOCKET = re.compile(r"(bind |stats socket |ListenStream=)?(?:unix[@:]|(?<=[ =@]))(/run/colonnade[\w./-]*\.sock)\b")
 
 
 class Address(NamedTuple):

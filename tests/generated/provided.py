@@ -25,6 +25,7 @@ UNUSED = {
 """Paths with the file that names them, although only some of the servers with that file need them."""
 ACCOUNTS = re.compile(
     r"^(?:User|Group|SupplementaryGroups)=(.*)|^user (\S+);$|meta skuid { ([^.}]*) }| group ([\w-]+)$"
+    r"|/install -d -o \S+ -g (\S+)"
 )
 PACKAGE_ACCOUNTS = {
     "etcd": "etcd-server",

@@ -26,7 +26,7 @@ SAMPLES = {
     "apps.*.build_args.*": ["1"],
     "apps.*.cache.max_memory": ["64mb"],
     "apps.*.entrypoint": ["/start", ""],
-    "apps.*.env.*": ["1", "${DOMAIN}", 'two words, 100 % and a "quote"'],
+    "apps.*.env.*": ["1", "${DOMAIN}", "${REDIS_SOCKET_URL}", 'two words, 100 % and a "quote"'],
     "apps.*.health": ["/healthz"],
     "apps.*.host": ["APP.example.com", "www.APP.example.com", "*.APP.example.com"],
     "apps.*.prefix": ["/APP"],

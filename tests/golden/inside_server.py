@@ -18,7 +18,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 LOCAL_PROXY = "/run/colonnade-endpoints"
-PREPARE = f"""mkdir -p /run/haproxy /var/lib/haproxy/run {LOCAL_PROXY}/pools
+PREPARE = f"""mkdir -p /run/haproxy /var/lib/haproxy/run {LOCAL_PROXY}
+sed -n 's/^ExecStartPre=+//p' /etc/systemd/system/colonnade-endpoints.service.d/50-sockets.conf | sh -e
 echo 1 | tee /var/lib/colonnade-drained/edge >/var/lib/colonnade-drained/endpoints
 nft -f /etc/nftables.conf
 haproxy -D -f /etc/colonnade/endpoints/haproxy.cfg

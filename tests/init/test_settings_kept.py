@@ -80,7 +80,17 @@ STORAGES = {"default": {"BACKEND": "storages.backends.s3.S3Storage", "OPTIONS": 
             "staticfiles": {"BACKEND": "storages.backends.s3.S3ManifestStaticStorage"}}
 STATIC_URL, MEDIA_URL = "https://cdn.example.net/static/", "https://cdn.example.net/media/"
 """
+REDIS = """
+import os
+DATABASES = {"default": {"ENGINE": "django.db.backends.postgresql", "NAME": "wiki"}}
+CACHES["site"] = {"BACKEND": "django.core.cache.backends.redis.RedisCache", "LOCATION": os.environ["REDIS_URL"]}
+CACHES["package"] = {**CACHES["site"], "BACKEND": "django_redis.cache.RedisCache",
+                     "OPTIONS": {"CLIENT_CLASS": "django_redis.client.DefaultClient"}}
+CACHES["tcp"] = {**CACHES["site"], "OPTIONS": {"socket_keepalive": True}}
+CACHES["elsewhere"] = {**CACHES["site"], "LOCATION": "redis://cache.example.net/0"}
+"""
 SHAPES = {
+    "Redis": (REDIS, {"CACHES.site.LOCATION", "CACHES.package.LOCATION"}),
     "SQLite": (SQLITE, {"DATABASES.default.ENGINE", "DATABASES.default.OPTIONS.timeout"}),
     "django-environ": (ENVIRON, set()),
     "dj-database-url": (HEROKU, {"DATABASES.default.OPTIONS.sslmode", "COMPRESS_ROOT"}),
@@ -135,6 +145,15 @@ def test_only_what_the_site_decides_differs(tmp_path, shape):
     assert after["LOGGING.loggers.django.request.handlers"] == "['mail', 'site']"
     assert before["CSRF_TRUSTED_ORIGINS"].strip("[]") in after["CSRF_TRUSTED_ORIGINS"]
     assert list(settings_findings(site)) == []
+
+
+@pytest.mark.slow
+def test_a_cache_keeps_a_redis_url_that_is_not_the_sites(tmp_path):
+    site = site_of(tmp_path, REDIS)
+    assert effective(site, "colonnade_settings")["CACHES.site.LOCATION"].startswith("'unix://web:")
+    spec, url = tmp_path / "colonnade.toml", "redis://web:other@cache.example.net/0"
+    spec.write_text(spec.read_text().replace("[apps.web.env]\n", f'[apps.web.env]\nREDIS_URL = "{url}"\n'))
+    assert effective(load(spec).site, "colonnade_settings")["CACHES.site.LOCATION"] == repr(url)
 
 
 @pytest.mark.slow

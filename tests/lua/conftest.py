@@ -9,6 +9,7 @@ from tempfile import TemporaryDirectory
 
 import pytest
 
+from colonnade.components.shared.cache_socket import cache_folder
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.lab.host import environment
 from colonnade.spec import load
@@ -57,6 +58,8 @@ def proxy(root, design, own_network):
         folder = Path(name)
         write_files(design, "a", folder)
         (folder / POOLS).parent.mkdir(parents=True)
+        for app in design.layout.site.apps:
+            Path(f"{folder}{cache_folder(app)}").mkdir()
         members = {name: Member(name, "primary" if name == "a" else "replica") for name in design.servers}
         running = Proxy(root, folder, design, members)
         stack.callback(_pgbouncer_listener(running).shutdown, socket.SHUT_RDWR)

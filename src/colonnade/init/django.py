@@ -9,7 +9,7 @@ from pathlib import Path, PurePosixPath
 
 from colonnade.init import health, questions
 from colonnade.init.django_files import STATIC_URL, Settings, add_media, collected_folder, review_settings
-from colonnade.init.django_settings import DATABASE, site_settings
+from colonnade.init.django_settings import CACHE, DATABASE, site_settings
 from colonnade.init.found_app import FoundApp
 from colonnade.init.services import add_extension
 from colonnade.init.settings_modules import (
@@ -121,7 +121,7 @@ def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, .
             "node_modules is not shipped; if it has static files, add !node_modules/ to .colonnadeignore"
         )
     app.files[PurePosixPath(app.path) / SITE_SETTINGS] = text
-    names = ("DOMAIN", "DOMAINS", *DATABASE)
+    names = ("DOMAIN", "DOMAINS", *DATABASE, *(CACHE if own.has_redis_cache else ()))
     app.env |= {SETTINGS: SITE_SETTINGS.removesuffix(".py"), **{name: f"${{{name}}}" for name in names}}
     app.keys |= {"static": static, "migrate": f"{manage} migrate --noinput"}
     if collected:

@@ -38,6 +38,11 @@ class Settings:
         return any("postgis" in text or "spatialite" in text for text in self.texts)
 
     @property
+    def has_redis_cache(self) -> bool:
+        """Return whether the project names the cache backend of Django or of django-redis for Redis."""
+        return any(text.endswith(".RedisCache") for text in self.texts)
+
+    @property
     def static_url(self) -> str:
         """Return the project's STATIC_URL if that is a path of its own domain, else the site's."""
         stated = self.default("STATIC_URL") or ""

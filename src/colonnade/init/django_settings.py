@@ -12,6 +12,8 @@ from colonnade.init.sources import name_of
 
 DATABASE = tuple(f"DATABASE_{part}" for part in ("HOST", "SOCKET_HOST", "PORT", "NAME", "USER", "PASSWORD"))
 """Variables that the file reads, besides DOMAIN and DOMAINS."""
+CACHE = ("REDIS_SOCKET_URL",)
+"""What the file also reads in a project with a cache in Redis."""
 
 OTHER_ENGINES = ("sqlite", "spatialite", "mysql", "mssql", "oracle", "dummy")
 """Words in the name of an engine that is not for PostgreSQL. Other engines, such as django-tenants', are kept."""
@@ -88,6 +90,25 @@ UPLOADS = """
 MEDIA_ROOT = _folder("MEDIA_ROOT", "{folder}")
 """
 
+CACHE_SOCKET = '''
+
+def _use_cache_socket(cache):
+    """Give an entry of CACHES the Unix socket, if the entry has the site's Valkey and no option that may need TCP."""
+    address = os.environ.get("REDIS_SOCKET_URL", "")
+    login = address.partition("://")[2].partition("@")[0]
+    # REDIS_URL itself may be set to another server, or to another database.
+    url = os.environ["REDIS_URL"]
+    is_of_site = cache.get("LOCATION") == url and url.startswith(f"redis://{login}@") and url.endswith("/0")
+    backends = ("django.core.cache.backends.redis.RedisCache", "django_redis.cache.RedisCache")
+    options = set(cache.get("OPTIONS") or ()) - {"CLIENT_CLASS", "IGNORE_EXCEPTIONS"}
+    if address and is_of_site and cache.get("BACKEND") in backends and not options:
+        cache["LOCATION"] = address
+
+
+for _cache in globals().get("CACHES", {}).values():
+    _use_cache_socket(_cache)
+'''
+
 WAGTAIL = """
 # Wagtail's search index needs this app on PostgreSQL.
 INSTALLED_APPS = list(dict.fromkeys([*INSTALLED_APPS, "django.contrib.postgres"]))  # noqa: F405
@@ -120,7 +141,7 @@ def site_settings(settings: str, own: Settings, static: str, uploads: str | None
         moved.append("MEDIA_URL")
     if copies := [f"{name} = {name_of(value)}\n" for name, value in own.values.items() if name_of(value) in moved]:
         text += "\n# The project's settings copy these values.\n" + "".join(copies)
-    return text + (WAGTAIL if "wagtail" in own.texts else "")
+    return text + (CACHE_SOCKET if own.has_redis_cache else "") + (WAGTAIL if "wagtail" in own.texts else "")
 
 
 def _local_static(own: Settings) -> Iterator[str]:

@@ -11,6 +11,7 @@ import pytest
 from tests.lab.browser import Browser
 from tests.lab.curl import asked
 from tests.lab.django_projects import create_superuser, run_tool
+from tests.lab.machines import on
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until
 
@@ -22,8 +23,13 @@ FIRST_MODEL = {
     "papers/admin.py": "from .models import Paper\n\nadmin.site.register(Paper)\n",
     "mysite/settings.py": 'INSTALLED_APPS += ["papers"]\nMEDIA_ROOT = BASE_DIR / "media"\nMEDIA_URL = "/media/"\n',
     "mysite/urls.py": 'urlpatterns += [path("boom", lambda request: 1 / 0)]\n',
-    "requirements.txt": f"{DJANGO}\n",
+    "requirements.txt": f"{DJANGO}\nredis==6.4.0\n",
 }
+SESSIONS_IN_CACHE = """
+import os
+CACHES = {"default": {"BACKEND": "django.core.cache.backends.redis.RedisCache", "LOCATION": os.getenv("REDIS_URL")}}
+SESSION_ENGINE = "django.contrib.sessions.backends.cache"
+"""
 
 
 def test_an_admin_logs_in_and_uploads_a_file(guestbook: LabSite, tmp_path: Path) -> None:
@@ -37,6 +43,9 @@ def test_an_admin_logs_in_and_uploads_a_file(guestbook: LabSite, tmp_path: Path)
     style = re.search(r'"(/static/[^"]+\.css)"', asked(site, HOST, "/admin/login/")[2])
     assert style and asked(site, HOST, style[1])[0] == 200
     assert submit(site, "/admin/login/", cookies, "username=ops", "password=only-here", "next=/admin/") == "/admin/"
+    # The worker keeps the connection through which it has stored the session.
+    connections = "".join(on(site, server, "ss -Hx state established") for server in ("app1", "app2"))
+    assert "/run/colonnade-endpoints/cache-mysite/valkey.sock" in connections
 
     paper.write_text("peer reviewed")
     assert submit(site, "/admin/papers/paper/add/", cookies, f"file=@{paper}") == "/admin/papers/paper/"
@@ -78,7 +87,7 @@ def new_project(folder: Path) -> str:
     folder.mkdir()
     run_tool(folder, DJANGO, "django-admin", "startproject", "mysite", ".")
     run_tool(folder, DJANGO, "django-admin", "startapp", "papers")
-    for name, text in FIRST_MODEL.items():
+    for name, text in (*FIRST_MODEL.items(), ("mysite/settings.py", SESSIONS_IN_CACHE)):
         with (folder / name).open("a") as file:
             file.write(text)
     run_tool(folder, DJANGO, "python", "manage.py", "makemigrations")

@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator, Mapping
 from types import MappingProxyType
 
+from colonnade.components.shared.cache_socket import cache_socket
 from colonnade.components.shared.postgres.clients import PORTS, RUNS_POOL, SOCKET_FOLDERS, Client
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
@@ -35,6 +36,7 @@ REFERENCES = MappingProxyType(
         "DATABASE_SOCKET_HOST": "in place of DATABASE_HOST: the folder of a Unix socket, where the port has one",
         "VALKEY_URL": "the app's cache",
         "REDIS_URL": "the same, as clients of Redis write it",
+        "REDIS_SOCKET_URL": "in place of REDIS_URL: a Unix socket, as redis-py writes it",
         "VALKEY_HOST": "parts of VALKEY_URL",
         "VALKEY_PORT": "",
         "VALKEY_USER": "",
@@ -57,8 +59,8 @@ def workers_client(app: App) -> Client:
 
 
 def uses_socket(app: App) -> bool:
-    """Return whether one of the app's variables refers to the Unix socket of its database."""
-    return any("${DATABASE_SOCKET_HOST}" in value for _, value in app.env)
+    """Return whether one of the app's variables refers to the Unix socket of its database or of its cache."""
+    return any("${DATABASE_SOCKET_HOST}" in value or "${REDIS_SOCKET_URL}" in value for _, value in app.env)
 
 
 def values(
@@ -69,6 +71,9 @@ def values(
     database = f"{passwords['database_user']}:{passwords['database']}@{DATABASE_HOST}"
     port, session_port = PORTS[client], PORTS[Client.SESSIONS if client is Client.POOLS else client]
     cache = f"{name}:{passwords['cache']}@{CACHE_HOST}:{app.cache_port}/0"
+    # A rehearsal of a migration can redirect only TCP.
+    has_cache_socket = has_socket and client is not Client.MIGRATIONS
+    socket_url = f"unix://{name}:{passwords['cache']}@{cache_socket(app)}?db=0"
     return {
         "DOMAIN": host,
         "DOMAINS": ",".join(app.hosts or (host,)),
@@ -85,6 +90,7 @@ def values(
         "DATABASE_SOCKET_HOST": SOCKET_FOLDERS.get(client, DATABASE_HOST) if has_socket else DATABASE_HOST,
         "VALKEY_URL": f"valkey://{cache}",
         "REDIS_URL": f"redis://{cache}",
+        "REDIS_SOCKET_URL": socket_url if has_cache_socket else f"redis://{cache}",
         "VALKEY_HOST": CACHE_HOST,
         "VALKEY_PORT": str(app.cache_port),
         "VALKEY_USER": name,

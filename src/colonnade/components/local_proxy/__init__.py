@@ -23,6 +23,7 @@ from colonnade.components.local_proxy.subsets import subset, subset_of
 from colonnade.components.local_proxy.worker_members import worker_members, worker_rows
 from colonnade.components.nginx.api import NginxOptions
 from colonnade.components.pgbouncer.api import ENDPOINTS_USER, PGBOUNCER_USER
+from colonnade.components.shared.cache_socket import cache_folder, cache_socket
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, frozen, stopped, workers_killed
 from colonnade.components.shared.generations import PLAIN
@@ -162,6 +163,7 @@ def config(
         logins=session_logins(layout),
         certificates={c: layout.certificate(c, layout.with_role(Role.APP)[0]) for c in CLIENTS if app_role},
         socket_folders=SOCKET_FOLDERS,
+        cache_socket=cache_socket,
         pools_socket=POOLS_SOCKET,
         pools_tls=layout.certificate("pools", layout.with_role(Role.APP)[0]) if app_role else None,
         postgres_socket=POSTGRES_SOCKET if own_database else None,
@@ -187,6 +189,12 @@ def unit(files: int) -> str:
     return render("local_proxy", UNIT, config=CONFIG, user=USER, files=files)
 
 
+def make_socket_folders(site: Site) -> tuple[str, ...]:
+    """Return the commands that make an app server's folders for sockets, each of which only one client may enter."""
+    caches = (f"/usr/bin/install -d -o {USER} -g app-{app.name} -m 750 {cache_folder(app)}" for app in site.apps)
+    return (MAKE_POOLS_FOLDER, *caches)
+
+
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     names = ("endpoints", *((*CLIENTS, "pools") if server.has(Role.APP) else ()))
     certificate_paths = tuple(path for name in names for path in layout.certificate(name, server).paths)
@@ -197,12 +205,17 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     is_app_server = server.has(Role.APP)
     configuration = config(layout, is_app_server, server.has(Role.WEB), threads, number, own_replica, own_database)
     files = open_files(layout, server).value
-    return common_resources(configuration, certificate_paths, tuple(lua_scripts(layout, server)), files, is_app_server)
+    make_folders = make_socket_folders(layout.site) if is_app_server else ()
+    return common_resources(configuration, certificate_paths, tuple(lua_scripts(layout, server)), files, make_folders)
 
 
 @cached_resources
 def common_resources(
-    configuration: str, certificate_paths: tuple[str, ...], scripts: tuple[File, ...], files: int, has_pools: bool
+    configuration: str,
+    certificate_paths: tuple[str, ...],
+    scripts: tuple[File, ...],
+    files: int,
+    make_folders: tuple[str, ...],
 ) -> Iterable[Resource]:
     yield Package("haproxy")
     yield Package("socat")
@@ -216,13 +229,13 @@ def common_resources(
         group=USER,
         mode=0o640,
         secret=True,
-        # For a proxy that runs already. At a start the drop-in makes the folder.
-        prepare=f"test ! -S {SOCKET} || {MAKE_POOLS_FOLDER}" if has_pools else None,
+        # For a proxy that runs already. At a start the drop-in makes the folders.
+        prepare=f"test ! -S {SOCKET} || ({' && '.join(make_folders)})" if make_folders else None,
         check="haproxy -c -f {path}",
     )
     yield File(UNIT, unit(files))
-    if has_pools:
-        yield File(SOCKETS_DROP_IN, render("local_proxy", SOCKETS_DROP_IN, make_folder=MAKE_POOLS_FOLDER))
+    if make_folders:
+        yield File(SOCKETS_DROP_IN, render("local_proxy", SOCKETS_DROP_IN, make_folders=make_folders))
     yield Unit(
         NAME,
         restart_on=(UNIT,),
@@ -230,7 +243,7 @@ def common_resources(
         effect="connections are interrupted once",
     )
     yield Task("file of drained workers and replicas", NOTHING.format(file=DRAINED))
-    if has_pools:
+    if make_folders:
         # A reload returns before the new process listens, and the next step points PgBouncer at the socket.
         yield Task("socket for PgBouncer", f"until test -S {POOLS_SOCKET}; do sleep 0.1; done", within=60)
 
