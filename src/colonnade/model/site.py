@@ -121,6 +121,11 @@ class Site:
     """Those of `[operators]`."""
     partner: Partner | None = None
 
+    @property
+    def has_one_server(self) -> bool:
+        """Whether the whole site is a single server. Then nothing fails over, and no request crosses a network."""
+        return len(self.servers) == 1
+
     @cached_property
     def by_name(self) -> dict[str, Server]:
         return {server.name: server for server in self.servers}

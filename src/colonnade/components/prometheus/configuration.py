@@ -93,7 +93,7 @@ def _config(layout: Layout, name: str, listeners: list[Listener], certificate: C
     }
     if name in PEAK_JOBS:
         config["scrape_interval"] = PEAK_INTERVAL
-    if len(layout.site.servers) == 1:
+    if layout.site.has_one_server:
         # No answer leaves the server.
         config["enable_compression"] = False
     if listeners[0].workers:

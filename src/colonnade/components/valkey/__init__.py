@@ -16,7 +16,7 @@ from colonnade.components.valkey import instance, users
 from colonnade.components.valkey.alerts import alerts
 from colonnade.components.valkey.instance import DATA, DROP_IN, GUARD, GUARD_UNIT
 from colonnade.components.valkey.options import ValkeyOptions
-from colonnade.components.valkey.probes import has_sentinels, primaries_on, probes
+from colonnade.components.valkey.probes import primaries_on, probes
 from colonnade.model.cleanup import Cleanup
 from colonnade.model.component import (
     Component,
@@ -70,7 +70,7 @@ JOURNAL = Journal(
 def listen(site: Site, server: Server) -> Iterable[Offer]:
     for app in site.apps:
         yield Listener("valkey", app.name, server.name, app.cache_port, allow=(Role.APP, Role.CACHE))
-    if has_sentinels(site):
+    if not site.has_one_server:
         yield Listener("valkey", "sentinel", server.name, SENTINEL_PORT, allow=(Role.CACHE,))
     yield server_certificate("valkey", site, server, "valkey", role=Role.CACHE)
 
@@ -84,8 +84,9 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     # The state holds passwords that open every app's Valkey.
     yield Directory(STATE, "valkey", "valkey", 0o700)
     yield from _files(layout, server)
+    # On a site of one server Sentinel would have no replica to promote.
     # A Sentinel of an earlier release is stopped at the end of an apply, when the monitors no longer expect it.
-    if has_sentinels(layout.site):
+    if not layout.site.has_one_server:
         yield Unit(
             "valkey-sentinel.service",
             # Programs that run at each start need no restart, although they list the members.
@@ -115,7 +116,7 @@ def _files(layout: Layout, server: Server) -> Iterable[File]:
     def passwords(user: str) -> dict[str, object]:
         return {"user": user, "passwords": {app.name: password(users.purpose(app, user)) for app in site.apps}}
 
-    if has_sentinels(site):
+    if not site.has_one_server:
         hashes = instance.hashes(layout, "valkey/sentinel")
         groups = render("valkey", SENTINEL_CONF, **context, **passwords(users.SENTINEL), sentinel_hashes=hashes)
         yield File(SENTINEL_CONF, groups, mode=0o600, secret=True)
@@ -142,7 +143,7 @@ def _files(layout: Layout, server: Server) -> Iterable[File]:
         "passwords": {app.name: password(users.purpose(app, users.OPERATOR)) for app in site.apps},
     }
     yield File(f"{GUARD}.json", json_settings(guard), mode=0o600, secret=True)
-    only_server = None if has_sentinels(site) else ONLY_SERVER
+    only_server = ONLY_SERVER if site.has_one_server else None
     for path in (DROP_IN, SENTINEL_DROP_IN, GUARD_UNIT):
         yield File(path, render("valkey", path, state=STATE, program=GUARD, only_server=only_server))
 
@@ -153,7 +154,7 @@ def faults(layout: Layout, server: Server) -> Iterable[Fault]:
         # A primary that stood still takes writes for a moment when it goes on, and they are lost.
         broken = (killed(daemon), frozen(daemon, safe=False), stopped(daemon), starved(daemon))
         yield from (replace(fault, app=app.name) for fault in broken)
-    if has_sentinels(layout.site):
+    if not layout.site.has_one_server:
         yield from daemon_faults(Daemon("valkey", "valkey-sentinel.service", server.name, "-sentinel"))
 
 

@@ -10,13 +10,8 @@ from colonnade.components.valkey.instance import unit
 from colonnade.model.layout import Layout
 from colonnade.model.plurals import counted
 from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Reading, Result, Status
-from colonnade.model.site import Server, Site
+from colonnade.model.site import Server
 from colonnade.onhost.lib.valkey import ASK, ASK_SENTINEL
-
-
-def has_sentinels(site: Site) -> bool:
-    """Returns whether Sentinel runs. On a site of one server it would have no replica to promote."""
-    return len(site.servers) > 1
 
 
 def read_server(app: str, several: bool, output: Output) -> Result:
@@ -53,7 +48,7 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     for app in layout.site.apps:
         read = partial(read_server, app.name, several)
         yield Probe("valkey", unit(app), f"{ASK} {app.name} INFO replication", read)
-    if has_sentinels(layout.site):
+    if not layout.site.has_one_server:
         yield Probe("valkey", "valkey-sentinel.service", f"{ASK_SENTINEL} PING", read_sentinel)
 
 
