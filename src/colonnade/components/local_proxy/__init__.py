@@ -143,7 +143,6 @@ def config(
         mounts=apps_with_uploads(site) if app_role else (),
         mount_port=mount_port,
         is_ready_checked=is_ready_checked(site),
-        is_alone=len(site.servers) == 1,
         patroni_socket=PATRONI_SOCKET,
         readiness_port=READINESS_PORT,
         witnesses=layout.with_role(Role.APP)[:WITNESSES],
