@@ -1,7 +1,7 @@
 """The channel that waits for a connection's next command. The SSH server is in this process."""
 
 import asyncio
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 
 import asyncssh
 import pytest
@@ -20,8 +20,10 @@ async def after_a_command():
 
     async def handle(process):
         received.put_nowait(process)
-        process.stdout.write(await process.stdin.read())
-        process.exit(0)
+        # The client may have closed the channel. An error here would end the whole connection.
+        with suppress(BrokenPipeError):
+            process.stdout.write(await process.stdin.read())
+            process.exit(0)
 
     async with served(handle) as connection:
         remote = Remote(SERVER, connection, sudo=False)
@@ -92,6 +94,26 @@ def test_the_waiting_channel_takes_no_session_from_a_command(monkeypatch, sessio
 
     monkeypatch.setattr(channels, "FRESH_SECONDS", fresh)
     monkeypatch.setattr(asyncssh.SSHServerConnection, "_process_session_open", open_unless_full)
+    asyncio.run(run())
+
+
+@pytest.mark.parametrize("is_gone", [False, True])
+def test_commands_work_if_asyncssh_stops_using_the_method_that_holds_them_back(monkeypatch, is_gone):
+    create = asyncssh.SSHClientChannel.create
+    names = tuple(name.replace("_make_request", "_renamed") for name in create.__code__.co_names)
+    assert "_renamed" in names
+    monkeypatch.setattr(asyncssh.SSHClientChannel, "_renamed", asyncssh.SSHClientChannel._make_request, raising=False)
+    monkeypatch.setattr(create, "__code__", create.__code__.replace(co_names=names))
+    if is_gone:
+        monkeypatch.delattr(asyncssh.channel.SSHChannel, "_make_request")
+
+    async def run():
+        async with after_a_command() as (remote, _):
+            for text in (b"%d" % number for number in range(12)):
+                assert await remote.run("cat", text) == (0, text, b"")
+            # sshd has ten sessions for a connection.
+            assert len(remote.connection._channels) <= 2
+
     asyncio.run(run())
 
 

@@ -53,7 +53,7 @@ class _Spare(asyncssh.SSHClientProcess[bytes]):
     def __init__(self, connection: asyncssh.SSHClientConnection) -> None:
         super().__init__()
         self.answered, self.answered_at = asyncio.Event(), 0.0
-        self._is_waiting = False
+        self._is_made = self._is_waiting = False
         self._wanted: asyncio.Future[str | None] = asyncio.get_running_loop().create_future()
         self._session = asyncio.create_task(connection.create_session(lambda: self, ":", encoding=None))
         self._session.add_done_callback(self._note_end)
@@ -73,6 +73,7 @@ class _Spare(asyncssh.SSHClientProcess[bytes]):
 
     def connection_made(self, chan: Any) -> None:
         super().connection_made(chan)
+        self._is_made = True
         send = chan._make_request
 
         async def send_when_wanted(request: bytes, *arguments: bytes) -> object:
@@ -99,5 +100,8 @@ class _Spare(asyncssh.SSHClientProcess[bytes]):
         """Takes the error too: nobody waits for a channel that was never used."""
         if not session.cancelled():
             session.exception()
+        if self._is_made and not self._is_waiting:
+            # This version of asyncssh sends requests in another way, so each command opens its own channel.
+            self.close()
         self._is_waiting = False
         self._note_answer()
