@@ -14,7 +14,7 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.onhost.steps.probe import run_commands
-from colonnade.remote.agent import ask
+from colonnade.remote.agent import COMMAND, ask, payload, send
 from colonnade.remote.connection import Remote
 from tests.remote.server import SERVER, served
 
@@ -84,6 +84,35 @@ def test_requests_at_the_same_time_have_a_process_each() -> None:
             return list(await asyncio.gather(agent(remote, "sleep 0.2; echo $PPID"), agent(remote)))
 
     assert len(set(asyncio.run(asked()))) == 2
+
+
+def test_a_request_goes_to_the_process_that_has_most_modules() -> None:
+    async def asked() -> None:
+        async with connected() as remote:
+            async with remote.borrow_agent(COMMAND) as new:
+                used = await agent(remote)
+            assert not new.known and await agent(remote) == used
+
+    asyncio.run(asked())
+
+
+def test_modules_travel_compressed_also_before_a_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    sizes, write = [], asyncssh.SSHClientChannel.write
+
+    def measure(channel: Any, data: bytes, *rest: Any) -> None:
+        sizes.append(len(data))
+        write(channel, data, *rest)
+
+    async def asked() -> None:
+        async with connected() as remote:
+            await agent(remote)
+            answer = await send(remote, tmp_path / "file", lambda size: None, run_commands, ["echo sent"], 20)
+            assert answer[0][1].strip() == "sent"
+
+    (tmp_path / "file").touch()
+    monkeypatch.setattr(asyncssh.SSHClientChannel, "write", measure)
+    asyncio.run(asked())
+    assert 0 < max(sizes) < 0.8 * len(payload(run_commands, ["echo sent"], 20))
 
 
 def test_the_answer_to_a_request_that_nobody_waits_for_any_more_is_no_other_ones() -> None:

@@ -5,9 +5,11 @@ texts = await ask(remote, read_texts, paths=["/etc/hosts"])
 
 from __future__ import annotations
 
+import base64
 import inspect
 import json
 import re
+import zlib
 from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Mapping
 from contextlib import asynccontextmanager
 from functools import cache
@@ -30,14 +32,15 @@ COMMAND = (
     '\'import sys;i=sys.stdin.buffer;exec(compile(i.read(int(i.readline())),"colonnade","exec"))\''
 )
 BOOT = f"""
-import json, sys, types
+import binascii, json, sys, types, zlib
 for name in ("colonnade", "colonnade.onhost", "colonnade.version"):
     sys.modules[name] = types.ModuleType(name)
     sys.modules[name].__path__ = []
 sys.modules["colonnade.version"].VERSION = "{VERSION}"
 while line := sys.stdin.buffer.readline():
     request = json.loads(line)
-    for name, source in request["modules"]:
+    modules = request["modules"]
+    for name, source in json.loads(zlib.decompress(binascii.a2b_base64(modules))) if type(modules) is str else modules:
         module = sys.modules[name] = types.ModuleType(name)
         module.__source__ = source
         exec(compile(source, name.rpartition(".")[2] + ".py", "exec"), module.__dict__)
@@ -74,7 +77,8 @@ async def exchange(remote: Remote, name: str, request: Mapping[str, Any], module
     """Sends one line to the process that stays, with the modules that it lacks, and returns the line of its answer."""
     async with remote.borrow_agent(COMMAND) as agent_process:
         lacking = [module for module in modules if module not in agent_process.known]
-        agent_process.write((b"" if agent_process.known else opening(remote)) + _line(request, lacking, more=True))
+        line = _line(request, lacking, more=True, compress=True)
+        agent_process.write((b"" if agent_process.known else opening(remote)) + line)
         agent_process.known.update(lacking)
         if not (answer := await agent_process.line()):
             raise await _ended(remote, name, agent_process)
@@ -102,7 +106,8 @@ async def send(
     **kwargs: P.kwargs,
 ) -> R:
     """Runs a step with a file on its standard input. `sent` gets the size of each piece."""
-    head = opening(remote) + request_line(remote, step, *args, **kwargs)
+    request = _request(remote, step, args, kwargs)
+    head = opening(remote) + _line(request, _modules(remote, step), more=False, compress=True)
     status, output, error = await remote.feed(COMMAND, head, source, sent)
     if status != 0:
         raise agent_error(remote, step.__name__, error)
@@ -159,9 +164,16 @@ def _modules(remote: Remote | None, step: Callable[..., object]) -> list[str]:
     return [name for name in dict.fromkeys(needed) if name.startswith("colonnade.onhost.")]
 
 
-def _line(request: Mapping[str, Any], modules: Iterable[str], *, more: bool) -> bytes:
-    message = {"modules": [(name, _source(name)) for name in modules], "more": more, **request}
+def _line(request: Mapping[str, Any], modules: Iterable[str], *, more: bool, compress: bool = False) -> bytes:
+    sources = tuple((name, _source(name)) for name in modules)
+    message = {"modules": _compressed(sources) if compress and sources else sources, "more": more, **request}
     return json.dumps(message, separators=(",", ":")).encode() + b"\n"
+
+
+@cache
+def _compressed(sources: tuple[tuple[str, str], ...]) -> str:
+    """After a pause TCP sends 14 kB, and then waits for an answer. A deploy's first survey has 54 kB of source."""
+    return base64.b64encode(zlib.compress(json.dumps(sources).encode())).decode()
 
 
 @cache

@@ -213,6 +213,8 @@ class Remote:
         """A command that answers request after request: one that has nothing to do, or a new one. A caller that is
         interrupted ends it: what it still answers would be taken for the answer to another request."""
         idle = self._idle.setdefault(words, [])
+        # The command that knows most has to be sent least.
+        idle.sort(key=lambda agent_process: len(agent_process.known))
         agent_process = idle.pop() if idle else AgentProcess(await self.start(self.command(words)))
         try:
             yield agent_process
