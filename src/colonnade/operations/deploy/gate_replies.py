@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from colonnade.components.local_proxy.api import NO_WORKER
+from colonnade.onhost.programs.deploy_keys.deploy_requests import MOST_PAGES
 from colonnade.onhost.steps.https import VISITORS
 
 CLIENT_ERROR, SERVER_ERROR = 400, 500
@@ -17,8 +18,8 @@ VISITS = 4
 WARM_UP = 12.0
 # Seconds. The remaining visits to a page that was so quick fit into the 3 s that are the least for one request.
 QUICK_PAGE = 0.75
-# A deploy key may send 1000 requests together.
-FEW_PAGES = 100
+# A deploy key may send the remaining visits of so many pages together.
+FEW_PAGES = MOST_PAGES // (VISITORS * (VISITS - 1))
 
 
 @dataclass(frozen=True, slots=True)
