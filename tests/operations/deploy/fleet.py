@@ -302,21 +302,27 @@ def _replace_drains(made: World, patch: pytest.MonkeyPatch) -> None:
             {name for drain in drains for name in re.findall(r"app-web/(\S+?)(?:[.]http)? state", drain.drain)}
         )
 
-    def change(drains: Iterable[Drain], word: str, act: Callable[[str, list[str]], None]) -> None:
-        drains = list(drains)
-        made.log += [f"{worker}: {word}" for worker in workers_of(drains)]
-        for drain in (drain for drain in drains if drain.run_on not in made.away):
-            made.step(f"{drain.run_on}: {word}")
-            act(drain.run_on, workers_of([drain]))
+    def change(*changes: tuple[list[Drain], str, Callable[[str, list[str]], None]]) -> None:
+        """One web server makes all changes before the next web server begins."""
+        made.log += [f"{worker}: {word}" for drains, word, _ in changes for worker in workers_of(drains)]
+        for web in (name for name in made.machines if name not in made.away):
+            for drains, word, act in changes:
+                for drain in (drain for drain in drains if drain.run_on == web):
+                    made.step(f"{web}: {word}")
+                    act(web, workers_of([drain]))
 
     async def drain_servers(fleet: Fleet, drains: Iterable[Drain], lease: float | None = None) -> None:
-        change(drains, "out", partial(made.drain, seconds=math.inf if lease is None else lease))
+        change(([*drains], "out", partial(made.drain, seconds=math.inf if lease is None else lease)))
 
-    async def hold_back_workers(fleet: Fleet, drains: Iterable[Drain]) -> None:
-        change(drains, "out", partial(made.drain, seconds=HOLD_SECONDS, is_hold=True))
+    async def hold_back_workers(fleet: Fleet, drains: Iterable[Drain], serving: Iterable[Drain]) -> None:
+        hold = partial(made.drain, seconds=HOLD_SECONDS, is_hold=True)
+        change(([*serving], "back", made.undrain), ([*drains], "out", hold))
+
+    async def replace_workers(fleet: Fleet, new: Iterable[Drain], old: Iterable[Drain], lease: float) -> None:
+        change(([*new], "back", made.undrain), ([*old], "out", partial(made.drain, seconds=lease)))
 
     async def undrain_servers(fleet: Fleet, drains: Iterable[Drain]) -> None:
-        change(drains, "back", made.undrain)
+        change(([*drains], "back", made.undrain))
 
     async def without_operator_drains(fleet: Fleet, drains: tuple[Drain, ...]) -> tuple[Drain, ...]:
         return tuple(drains)
@@ -328,6 +334,7 @@ def _replace_drains(made: World, patch: pytest.MonkeyPatch) -> None:
     fakes: list[Callable[..., Awaitable[Any]]] = [
         drain_servers,
         hold_back_workers,
+        replace_workers,
         undrain_servers,
         wait_until_idle,
         without_operator_drains,

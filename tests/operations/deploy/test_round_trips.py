@@ -1,15 +1,19 @@
-"""What a deploy asks of three servers. Each step waits for the last, so each is a round trip for the operator."""
+"""What a deploy asks of three servers, and for how many answers it waits in a row."""
 
+import asyncio
 from collections import Counter
 
 import pytest
 
 from colonnade.operations.deploy import server_steps
 from colonnade.operations.deploy.gate_route import Route
+from colonnade.remote import agent
+from tests.operations.deploy.fleet import FakeRemote
 from tests.operations.deploy.interrupted_site import make_site
 
 # These repeat for as long as a check lasts.
 POLLS = ("read_states", "/healthz")
+DRAINS = ("drain_servers", "hold_back_workers", "replace_workers", "undrain_servers", "without_operator_drains")
 
 
 @pytest.fixture
@@ -42,14 +46,43 @@ def test_a_deploy_of_a_changed_line_asks_nothing_twice(site, monkeypatch):
     assert {step: count for step, count in steps.items() if step not in POLLS} == {
         **dict.fromkeys((*once.split(), "add_to_history", "prune_releases"), 1),
         "write_intent": 2,
-        # At the beginning, in the server's turn, and for the pruning.
-        "survey": 3,
+        # At the beginning, and in the server's turn.
+        "survey": 2,
         # For the turns of all three servers. The second server's workers start early, and are held back twice.
         "operator drains": 3,
         "/": 2 * 3,
         "back": 2 * 3,
         "out": 2 * 3 + 1,
     }
+
+
+def test_a_deploy_of_a_changed_line_waits_for_few_answers_in_a_row(site, monkeypatch):
+    """Counts from the first survey to the pruning, without polls. Requests that are under way together count once."""
+    trips = []
+
+    def delay(owner, function, name_of):
+        call = getattr(owner, function)
+
+        async def delayed(*arguments):
+            if (name := name_of(*arguments)) and name not in POLLS:
+                answered = len(trips)
+                # All that can be sent without this answer is sent meanwhile.
+                for _ in range(100):
+                    await asyncio.sleep(0)
+                trips.extend([name] * (len(trips) == answered))
+            return await call(*arguments)
+
+        monkeypatch.setattr(owner, function, delayed)
+
+    delay(agent, "exchange", lambda remote, name, *rest: name)
+    delay(FakeRemote, "feed", lambda *arguments: "fill_layer")
+    delay(Route, "send", lambda route, requests, within: requests[0][0])
+    for function in DRAINS:
+        delay(server_steps, function, lambda fleet, drains, *rest, function=function: drains and function)
+    site.deploy()
+    # The early start of the second server's workers counts here, although the canary's watch hides it.
+    before, turn, early_start, after = 7, 7, 4, 3
+    assert len(trips) == before + 3 * turn + early_start + after, trips
 
 
 def test_the_new_workers_of_a_server_that_an_operator_has_drained_stay_drained(site, monkeypatch):

@@ -8,7 +8,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 
 from colonnade.apply.drain.plan import by_run_on
-from colonnade.components.base.api import drain_script, drained_by_operator, hold_script, undrain_script
+from colonnade.components.base.api import (
+    drain_script,
+    drained_by_operator,
+    hold_script,
+    step_definition,
+    undrain_script,
+)
 from colonnade.model.drain import Drain
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -22,9 +28,17 @@ async def drain_servers(fleet: Fleet, drains: Iterable[Drain], lease: float | No
     await _run_on_all(fleet, drains, lambda drain: drain_script(drain, lease), "could not be drained")
 
 
-async def hold_back_workers(fleet: Fleet, drains: Iterable[Drain]) -> None:
-    """Keeps visitors from the workers of a candidate, until the candidate's own lease must have ended."""
-    await _run_on_all(fleet, drains, hold_script, "could not be drained")
+async def hold_back_workers(fleet: Fleet, drains: Iterable[Drain], serving: Iterable[Drain]) -> None:
+    """Keeps visitors from the workers of a candidate, until the candidate's own lease must have ended.
+
+    Each web server first undoes its drain among `serving`.
+    """
+    await _undrain_then_drain(fleet, serving, drains, hold_script)
+
+
+async def replace_workers(fleet: Fleet, new: Iterable[Drain], old: Iterable[Drain], lease: float) -> None:
+    """Has each web server undrain the new workers, and then drain the old workers for `lease` seconds."""
+    await _undrain_then_drain(fleet, new, old, lambda drain: drain_script(drain, lease))
 
 
 async def undrain_servers(fleet: Fleet, drains: Iterable[Drain]) -> None:
@@ -71,6 +85,24 @@ async def _run_on_all(fleet: Fleet, drains: Iterable[Drain], script: Callable[[D
             await remote.require(script(drain), f"{drain.server} {problem}", hint="see colonnade status")
 
     await fleet.run_or_raise(run_scripts, [name for name in drains_on if name in fleet.remotes])
+
+
+async def _undrain_then_drain(
+    fleet: Fleet, back: Iterable[Drain], out: Iterable[Drain], script: Callable[[Drain], str]
+) -> None:
+    """Takes one command on each server. A server whose undrain fails drains nothing."""
+    back_on, out_on = by_run_on(back), by_run_on(out)
+
+    async def run_scripts(remote: Remote) -> None:
+        undrains, drains = back_on.get(remote.server.name, ()), out_on.get(remote.server.name, ())
+        first, *others = (*map(undrain_script, undrains), *map(script, drains))
+        # A second copy of the program would not fit into TCP's first window.
+        words = " && ".join((first, *(other.replace(step_definition(), ":") for other in others)))
+        verbs = " or ".join(verb for verb, own in (("undrained", undrains), ("drained", drains)) if own)
+        problem = f"{(*undrains, *drains)[0].server} could not be {verbs}"
+        await remote.require(words, problem, hint="see colonnade status")
+
+    await fleet.run_or_raise(run_scripts, [name for name in {**back_on, **out_on} if name in fleet.remotes])
 
 
 async def _all_succeed(fleet: Fleet, drains: tuple[Drain, ...], script: Callable[[Drain], str]) -> bool:

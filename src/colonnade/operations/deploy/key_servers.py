@@ -22,12 +22,10 @@ async def require_step(fleet: Fleet, names: Iterable[str], step: str, problem: s
     return await fleet.run_or_raise(lambda remote: cast(KeyRemote, remote).require_step(step, problem), names)
 
 
-@dataclass(frozen=True, slots=True)
-class GrantedDrain(Drain):
-    """Has the names of granted scripts in place of commands."""
-
-    hold: str = ""
-    """Drains the workers of a candidate."""
+def _as_hold(drain: Drain) -> Drain:
+    """Returns the drain with the name of the script that holds back a candidate in the same slot."""
+    holds = {drain_step("drain", drain.server, slot): drain_step("hold", drain.server, slot) for slot in (0, 1)}
+    return replace(drain, drain=holds[drain.drain])
 
 
 @dataclass(frozen=True)
@@ -43,18 +41,22 @@ class KeyServers(AppServers):
         if self.has_candidates:
             await super().withdraw(server)
 
-    async def hold_back(self, drains: Iterable[Drain]) -> None:
-        if not self.has_candidates:
+    async def hold_back(self, drains: Iterable[Drain], serving: Iterable[Drain] = ()) -> None:
+        await self.undrain(serving)
+        if self.has_candidates:
+            await self._require(map(_as_hold, drains), "drain")
+        else:
             await self.drain(drains, HOLD_SECONDS)
-            return
-        holds = (replace(drain, drain=cast(GrantedDrain, drain).hold) for drain in drains)
-        await self._require(holds, "drain")
+
+    async def replace_workers(self, new: Iterable[Drain], old: Iterable[Drain], lease: float) -> None:
+        await self.undrain(new)
+        await self.drain(old, lease)
 
     def drains(self, server: Server, slot: int) -> tuple[Drain, ...]:
+        """Returns drains with the names of granted scripts in place of commands."""
         drain, undrain, drained = (drain_step(verb, server.name, slot) for verb in ("drain", "undrain", "drained"))
-        hold = drain_step("hold", server.name, slot)
         webs = self.layout.with_role(Role.WEB) if server in drainable_servers(self.layout.site, self.app) else ()
-        return tuple(GrantedDrain("app", server.name, web.name, drain, undrain, "", drained, hold=hold) for web in webs)
+        return tuple(Drain("app", server.name, web.name, drain, undrain, "", drained) for web in webs)
 
     async def drain(self, drains: Iterable[Drain], lease: float | None = None) -> None:
         await self._require(drains, "drain", "" if lease is None else f"{lease:.0f}")

@@ -38,23 +38,23 @@ class Leases:
     held: dict[Server, Lease] = field(default_factory=dict)
     """Of each server that may have a candidate."""
 
-    async def hold_back(self, server: Server, drains: tuple[Drain, ...]) -> None:
-        """Keeps visitors from a candidate that is about to start."""
+    async def hold_back(self, server: Server, drains: tuple[Drain, ...], serving: tuple[Drain, ...]) -> None:
+        """Keeps visitors from a candidate that is about to start. Undoes the drains `serving` first."""
         await self.stop_renewing(server)
         self.held[server] = Lease(drains)
-        await self.servers.hold_back(drains)
+        await self.servers.hold_back(drains, serving)
 
     def note_started(self, server: Server) -> None:
         self.held[server].is_running = True
 
-    async def let_in(self, server: Server) -> None:
-        """Gives visitors to a candidate that has passed its checks."""
+    async def stop_holding(self, server: Server) -> tuple[Drain, ...]:
+        """Returns the drains of a candidate that has passed its checks, and renews them no more."""
         lease = self.held[server]
         async with lease.lock:
             drains, lease.drains = lease.drains, ()
         if lease.failure:
             raise lease.failure
-        await self.servers.undrain(drains)
+        return drains
 
     async def stop_renewing(self, server: Server) -> None:
         if lease := self.held.get(server):

@@ -110,7 +110,7 @@ class Releases:
             raise
         await self.servers.run_on(self.servers.all, add_to_history, {**record, **line, "result": "live"})
         await self.servers.run_on(self.servers.all, write_intent, None)
-        await self._prune(record["release"])
+        await self._prune(app_state, record["release"])
 
     async def roll_out(
         self, app_state: AppState, intent: Intent, checks: Checks, *, applied: bool = False, all_at_once: bool = False
@@ -171,7 +171,7 @@ class Releases:
         except UserError as error:
             self.log(f"not recorded: {error.where}: {error.problem}")
 
-    async def _prune(self, live: str) -> None:
-        state = await self.servers.survey()
+    async def _prune(self, state: AppState, live: str) -> None:
+        """`state` is from before the change, which has added no release and no line for another release."""
         spared = [live, *(r for r in last_live(state.history, state.kept) if r != live)][: self.servers.app.keep]
         await self.servers.run_on(self.servers.all, prune_releases, spared)

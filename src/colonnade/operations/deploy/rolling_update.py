@@ -50,11 +50,12 @@ class RollingUpdate:
     async def _forward(self, states: Sequence[ServerAppState]) -> None:
         updates, app, goal = self.updates, self.updates.servers.app, self.updates.goal
         changing = turns(app, states, goal, self.checks)
+        serving = {state.server: state.serving for state in states}
         if self.all_at_once:
-            await wait_for_all(updates.forward(Turn(turn.server, self.checks)) for turn in changing)
+            await wait_for_all(updates.forward(Turn(own.server, self.checks), serving[own.server]) for own in changing)
         else:
             for turn in changing:
-                await updates.forward(turn)
+                await updates.forward(turn, serving[turn.server])
                 runs = f"runs {self.describe(goal.target[turn.server.name])}"
                 updates.log(f"{turn.server.name} {f'has restarted {goal.process}' if goal.process else runs}")
         done = [state for state in states if state.server not in {turn.server for turn in changing}]

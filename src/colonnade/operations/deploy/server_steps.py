@@ -11,6 +11,7 @@ from typing import Concatenate, ParamSpec, Self, TypeVar
 from colonnade.apply.drain.execute import (
     drain_servers,
     hold_back_workers,
+    replace_workers,
     undrain_servers,
     wait_until_idle,
     without_operator_drains,
@@ -218,8 +219,11 @@ class AppServers:
     async def drain(self, drains: Iterable[Drain], lease: float | None = None) -> None:
         await drain_servers(self.fleet, drains, lease)
 
-    async def hold_back(self, drains: Iterable[Drain]) -> None:
-        await hold_back_workers(self.fleet, drains)
+    async def hold_back(self, drains: Iterable[Drain], serving: Iterable[Drain] = ()) -> None:
+        await hold_back_workers(self.fleet, drains, serving)
+
+    async def replace_workers(self, new: Iterable[Drain], old: Iterable[Drain], lease: float) -> None:
+        await replace_workers(self.fleet, new, old, lease)
 
     async def undrain(self, drains: Iterable[Drain]) -> None:
         await undrain_servers(self.fleet, drains)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
@@ -43,10 +44,16 @@ class ServerUpdates:
     """Slots that no operator has drained anywhere. While this command has the site's lock, none can."""
     began: float = field(default_factory=time.time)
 
-    async def forward(self, turn: Turn) -> None:
-        """Brings a server to its target. Does not wait for the old generation to end."""
-        switch = rollout.forward(await self._survey(turn.server), self.goal, self.begun.get(turn.server))
-        self.begun[turn.server] = switch
+    async def forward(self, turn: Turn, serving: int) -> None:
+        """Brings a server to its target. Does not wait for the old generation to end.
+
+        `serving` is the slot that served in the last survey. Its drains are read during the new survey.
+        """
+        server, survey = turn.server, asyncio.create_task(self._survey(turn.server))
+        reads = [self._without_operator_drains(server, serving)] if self.goal.base[server.name].release else []
+        await wait_for_all((survey, *reads))
+        switch = rollout.forward(survey.result(), self.goal, self.begun.get(server))
+        self.begun[server] = switch
         await self._switch(switch, turn)
 
     async def back(self, server: Server, checks: Checks) -> None:
@@ -120,11 +127,9 @@ class ServerUpdates:
         server, old = switch.server, 1 - switch.slot
         if not switch.process:
             waiting.what = "the new workers to take over"
-        if switch.is_candidate:
-            await self.leases.let_in(server)
-        if switch.has_predecessor:
-            drains = await self._mirror_operator_drains(server, old, old)
-            await self.servers.drain(drains, self.servers.app.drain + GRACE)
+        drains = await self._mirror_operator_drains(server, old, old) if switch.has_predecessor else ()
+        new = await self.leases.stop_holding(server) if switch.is_candidate else ()
+        await self.servers.replace_workers(new, drains, self.servers.app.drain + GRACE)
 
     async def _retire(self, switch: Switch) -> None:
         """Sends the approval, with which the server ends the old generation."""
@@ -146,12 +151,12 @@ class ServerUpdates:
         if not switch.is_candidate:
             return
         server, slot = switch.server, switch.slot
-        if slot != switch.state.serving and server not in self.leases.held:
-            # With all workers drained, HAProxy would send visitors to any of them.
-            await self._undrain_serving(switch.state)
+        # With all workers drained, HAProxy would send visitors to any of them.
+        is_beside = slot != switch.state.serving and server not in self.leases.held
+        serving = await self._serving_drains(switch.state) if is_beside else ()
         present = 1 - slot if switch.has_predecessor else slot
         drains = () if switch.process else await self._mirror_operator_drains(server, slot, present)
-        await self.leases.hold_back(server, drains)
+        await self.leases.hold_back(server, drains, serving)
         if switch.waits_for_requests:
             before, waiting.what = waiting.what, "the last requests of the old workers"
             await self.servers.wait_until_idle(server, slot)
@@ -159,25 +164,36 @@ class ServerUpdates:
 
     async def _undrain_serving(self, state: ServerAppState) -> None:
         """Undoes the drain that a command has made for a successor which never took over."""
-        if state.slots[state.serving].serves:
-            await self.servers.undrain(await self._mirror_operator_drains(state.server, state.serving, state.serving))
+        await self.servers.undrain(await self._serving_drains(state))
+
+    async def _serving_drains(self, state: ServerAppState) -> tuple[Drain, ...]:
+        """Returns the drains of the workers that serve, without an operator's drains."""
+        if not state.slots[state.serving].serves:
+            return ()
+        return await self._mirror_operator_drains(state.server, state.serving, state.serving)
 
     async def _mirror_operator_drains(self, server: Server, slot: int, present: int) -> tuple[Drain, ...]:
         """Drains `slot` for good wherever an operator has drained the slot `present`. Returns its other drains."""
         # Where nothing serves yet, no other worker could take the requests.
         if not self.goal.base[server.name].release:
             return ()
-        drains, present_drains = self.servers.drains(server, slot), self.servers.drains(server, present)
+        drains, others = self.servers.drains(server, slot), await self._without_operator_drains(server, present)
         if (server, present) in self.without_operator_drain:
-            return drains
-        others = await self.servers.without_operator_drains(present_drains)
-        if others == present_drains:
-            self.without_operator_drain.add((server, present))
             return drains
         self.without_operator_drain.discard((server, slot))
         places = {drain.run_on for drain in others}
         await self.servers.drain([drain for drain in drains if drain.run_on not in places])
         return tuple(drain for drain in drains if drain.run_on in places)
+
+    async def _without_operator_drains(self, server: Server, slot: int) -> tuple[Drain, ...]:
+        """Returns the slot's drains that no operator has made. Asks no more once that is all of them."""
+        drains = self.servers.drains(server, slot)
+        if (server, slot) in self.without_operator_drain:
+            return drains
+        others = await self.servers.without_operator_drains(drains)
+        if others == drains:
+            self.without_operator_drain.add((server, slot))
+        return others
 
     async def _wait_healthy(self, switch: Switch, checks: Checks) -> tuple[str, ...]:
         """Waits until the slot's workers answer, and returns their names."""
