@@ -52,6 +52,8 @@ def test_the_failure_is_held_back_through_errors_until_the_check_allows_it(waiti
     assert subprocess.run(["sh", "-c", f"kill {waiting.pid}"]).returncode == 0
     program("copy-anew", "kill -KILL $$")
     await_logged("status -9")
+    program("copy-anew", "exec python3 missing.py 2>/dev/null")
+    await_logged("status 2")
     Path("copy-anew").unlink()
     await_logged("'copy-anew'")
     program("copy-anew", f"exit {status}")

@@ -1,7 +1,7 @@
 """Replaces the data of this replica by a copy of the primary, if the primary has no bad page.
 
     copy-anew [--force]         asks first, unless forced
-    copy-anew --check-primary   only verifies the primary: 0 if all pages are right, 2 if there is no primary, else 1
+    copy-anew --check-primary   only verifies the primary: 0 if all pages are right, 3 if there is no primary, else 1
 
 Patroni erases a replica before it copies, and a copy fails at the first bad page. The replica may then have had the
 only good version of that page.
@@ -20,7 +20,8 @@ from colonnade.onhost.lib.etcd import ABSENT
 from colonnade.onhost.lib.own_files import read_settings
 from colonnade.onhost.lib.patroni import FAILURES, Cluster, ClusterSettings
 
-NO_PRIMARY = 2
+# Not 2: Python ends with 2 when it cannot open this program, and `rewind` would let Patroni erase the data.
+NO_PRIMARY = 3
 # The primary reads all its files as for a copy, verifies them, and sends nothing.
 VERIFY = "BASE_BACKUP (TARGET 'blackhole', CHECKPOINT 'fast', WAIT false)"
 # Seconds for a new copy to begin streaming, while its position does not change.

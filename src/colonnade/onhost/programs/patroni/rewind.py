@@ -20,7 +20,7 @@ from colonnade.onhost.lib.own_files import read_settings
 
 T = TypeVar("T")
 # Exit statuses of `copy-anew --check-primary`. To import that module would slow down each `rewind --help`.
-VERIFIED, NO_PRIMARY = 0, 2
+VERIFIED, NO_PRIMARY = 0, 3
 PAUSE = 5
 
 
