@@ -14,7 +14,11 @@ from tests.postgres_paths import DATA
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
 HELD = "held before the leader key"
 REFUSED = "is not promoted"
-RECOVERY = f"$(pgrep -P $(head -n 1 {DATA}/postmaster.pid) -f 'startup')"
+POSTMASTER = f"$(head -n 1 {DATA}/postmaster.pid)"
+RECOVERY = f"$(pgrep -P {POSTMASTER} -f 'startup')"
+# The postmaster stops first, so that it starts no other child. Unlike kill, pkill accepts a child that has just ended.
+FREEZE = f"kill -STOP {POSTMASTER} && pkill -STOP -P {POSTMASTER}"
+KILL = f"{FREEZE} && pkill -KILL -P {POSTMASTER} && kill -KILL $(cat /run/patroni.pid) {POSTMASTER}"
 
 
 @pytest.mark.parametrize(("durability", "synchronous"), [("quorum", 2), ("sync", 1)])
@@ -30,10 +34,14 @@ def test_a_candidate_that_stood_still_for_a_whole_term_is_not_promoted(root, tmp
         until(lambda: HELD in stalled.log("patroni"), "it is no candidate", 60)
         # Without its startup process a replica does not connect again.
         stalled.run(f"kill -STOP {RECOVERY}")
+        seen = len(other.log("patroni"))
 
         running.start(primary)
         running.await_primary(primary)
         other.run("rm /run/hold")
+        # Until then its own attempt to take the key may be under way, and would succeed after the next crash.
+        follows = f"following a leader ({primary.name})"
+        until(lambda: follows in other.log("patroni")[seen:], "the other replica does not follow", 60)
         primary.sql("INSERT INTO commits VALUES ('acknowledged')")
         until(lambda: running.sync() == (primary.name, {other.name}), "the other replica is not listed", 60)
         other.run("touch /run/hold")
@@ -100,15 +108,14 @@ def test_each_of_two_servers_takes_over_from_the_other(root, tmp_path):
 def test_the_guards_end_the_lease_of_a_frozen_and_of_a_lost_primary(root, tmp_path):
     with database(root, tmp_path) as running:
         primary, *replicas = running.await_whole()
-        postgres = f"$(head -n 1 {DATA}/postmaster.pid) $(pgrep -P $(head -n 1 {DATA}/postmaster.pid))"
         primary.write(
             "/usr/local/bin/systemctl", "#!/bin/sh\necho >/run/kill; while [ -e /run/kill ]; do sleep 0.1; done"
         )
-        primary.run(f"kill -STOP {postgres}")
+        primary.run(FREEZE)
         groups = primary.run(f"sed -n s/^SupplementaryGroups=//p {UNITS}/{HANG_DETECTOR_SERVICE}")
         primary.start("canary", f"setpriv --groups={groups} --bounding-set=-all,+setuid {HANG_DETECTOR}")
         until(lambda: primary.succeeds("test -e /run/kill"), "it does not kill", 60)
-        primary.run(f"kill -KILL $(cat /run/patroni.pid) {postgres}; rm /run/kill")
+        primary.run(f"{KILL}; rm /run/kill")
         # The lease would last 20 s.
         until(lambda: running.key("leader") != primary.name, "the lease stays", 15)
         running.await_primary(*replicas)
@@ -122,7 +129,7 @@ def test_the_guards_end_the_lease_of_a_frozen_and_of_a_lost_primary(root, tmp_pa
             replica.write("/usr/local/bin/nft", "#!/bin/sh\n")
             replica.run(f"{FAILOVER} boot")
             replica.start("failover", FAILOVER)
-        primary.run(f"kill -STOP $(cat /run/etcd.pid); kill -KILL $(cat /run/patroni.pid) {postgres}")
+        primary.run(f"kill -STOP $(cat /run/etcd.pid) && {KILL}")
         running.await_primary(*replicas)
         logs = "\n".join(replica.log("failover") for replica in replicas)
         assert logs.count(f"deleted the lease of {primary.name}, which is fenced by") == 1, logs
