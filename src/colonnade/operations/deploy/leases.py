@@ -27,7 +27,7 @@ class Lease:
     failure: UserError | None = None
     """Why it is not renewed any more."""
     lock: asyncio.Lock = field(default_factory=asyncio.Lock)
-    """A renewal that is under way would drain workers again that have been let in."""
+    """A renewal must not start the timer that the first hold is starting, or drain workers that have been let in."""
 
 
 @dataclass(frozen=True)
@@ -41,8 +41,9 @@ class Leases:
     async def hold_back(self, server: Server, drains: tuple[Drain, ...], serving: tuple[Drain, ...]) -> None:
         """Keeps visitors from a candidate that is about to start. Undoes the drains `serving` first."""
         await self.stop_renewing(server)
-        self.held[server] = Lease(drains)
-        await self.servers.hold_back(drains, serving)
+        lease = self.held[server] = Lease(drains)
+        async with lease.lock:
+            await self.servers.hold_back(drains, serving)
 
     def note_started(self, server: Server) -> None:
         self.held[server].is_running = True
