@@ -20,7 +20,7 @@ def marker_changes(site: Site, actual: Mapping[str, Actual]) -> Iterator[Change]
         if HAS_DATABASE not in actual[server.name].markers:
             step: SetMarker = {"op": "marker", "path": HAS_DATABASE, "present": True, "then": None}
             yield Change(server.name, phase, "add", HAS_DATABASE, step=step)
-        if len(site.servers) == 1 and ONLY_SERVER not in actual[server.name].markers:
+        if site.has_one_server and ONLY_SERVER not in actual[server.name].markers:
             step = {"op": "marker", "path": ONLY_SERVER, "present": True, "then": None}
             yield Change(server.name, PREPARE, "add", ONLY_SERVER, step=step)
         for path in (LOST, ONLY_SERVER) if len(reached) == len(site.servers) > 1 else ():
@@ -34,7 +34,7 @@ def marker_changes(site: Site, actual: Mapping[str, Actual]) -> Iterator[Change]
 def _first_cache(site: Site, actual: Mapping[str, Actual]) -> Iterator[Change]:
     """Tells the Sentinels of a growing site which server has the data. The spec may list an empty server first."""
     caches = [server for server in site.with_role(Role.CACHE) if server.name in actual]
-    grown = [server for server in caches if ONLY_SERVER in actual[server.name].markers and len(site.servers) > 1]
+    grown = [server for server in caches if ONLY_SERVER in actual[server.name].markers and not site.has_one_server]
     for server in caches:
         is_marked = FIRST_CACHE in actual[server.name].markers
         if grown and not is_marked:

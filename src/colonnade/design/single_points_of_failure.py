@@ -42,7 +42,7 @@ def placement_notes(site: Site) -> Iterator[Note]:
     for placement in placements(site):
         used.update(placement.servers)
         first, *others = {server.domain for server in placement.servers}
-        if not others and placement.kind != "disk" and len(site.servers) > 1:
+        if not others and placement.kind != "disk" and not site.has_one_server:
             yield Note("warning", f"{placement.name} does not survive the loss of {first}: it has no server elsewhere")
     for server in site.servers:
         if server.dedicated and server not in used:

@@ -57,7 +57,7 @@ def shrinking_servers(site: Site, actual: Mapping[str, Actual]) -> dict[str, Ser
         if now is None and server.address in addresses:
             text = f"{server.address} is {addresses[server.address]} now and was {name} at the last apply"
             hint = f"call it {name} again: a server cannot be renamed"
-            if len(site.servers) > 1:
+            if not site.has_one_server:
                 hint += f". To replace {name}, take it out of the spec, apply, then add it under its new name"
             raise UserError(name, text, hint)
         if now is None or server.roles - now.roles:

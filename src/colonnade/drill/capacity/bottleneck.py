@@ -153,7 +153,7 @@ def _more_servers(evidence: Evidence, tier: Role) -> tuple[str | None, str]:
     if role is None:
         return None, f"list servers of their own for {tier} in the spec"
     # A site cannot have two servers.
-    count = 3 if len(evidence.site.servers) == 1 else len(evidence.listed[role]) + 1
+    count = 3 if evidence.site.has_one_server else len(evidence.listed[role]) + 1
     return f"colonnade scale {role}={count}", ""
 
 

@@ -88,7 +88,7 @@ class _Run:
         try:
             # An overload may have moved a primary.
             await self._await_redundancy()
-            if len(site.servers) == 1:
+            if site.has_one_server:
                 return replace(capacity, no_loss="has no server to lose")
             if name := single_point_of_failure(site):
                 return replace(capacity, no_loss=f"none without {name}, a single point of failure")
