@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import hashlib
+import json
 import shutil
 import signal
 import subprocess
+from functools import partial
 from pathlib import Path
 from time import time
 
@@ -13,7 +15,10 @@ from colonnade import lab
 from colonnade.cli.lab import spec_of
 from colonnade.lab import disk, image, nspawn, processes, root_filesystem
 from colonnade.lab.spec import Machine
+from colonnade.model.site import Role, Server
+from colonnade.observe import prometheus
 from tests.lab.connections import complete
+from tests.lab.machines import on
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until
 from tests.sites import ROOT
@@ -62,6 +67,15 @@ def start_saved(site: LabSite, project: Path) -> None:
     owners = {vip.address: [vip.owner] for vip in site.session.site.vips}
     until(lambda: owners.items() <= site.status()["holders"].items(), "an address is not with its owner", 60)
     site.run("plan", "-e", "lab", "--exit-code")
+    for monitor in site.session.site.with_role(Role.MONITOR):
+        until(partial(has_scraped_all, site, monitor), f"{monitor.name} lacks the metrics of a target", 90)
+
+
+def has_scraped_all(site: LabSite, monitor: Server) -> bool:
+    """Whether the last scrape of each target was good. The monitors of a saved site start without any metric."""
+    curl = prometheus.curl(site.session.layout(), monitor, ["/api/v1/targets?state=active"])
+    targets = json.loads(on(site, monitor.name, curl))["data"]["activeTargets"]
+    return {target["health"] for target in targets} == {"up"}
 
 
 def is_usable(saved: Path) -> bool:
