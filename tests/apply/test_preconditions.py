@@ -54,11 +54,12 @@ def test_every_held_port_is_told_at_once() -> None:
     held = {
         "lb1": holding({80: ("apache2.service", 1), 443: ("apache2.service", 1)}),
         "db1": holding({5432: ("pg", 2)}),
+        "app1": holding({8001: ("gunicorn.service", 3)}),
     }
     with pytest.raises(UserError) as caught:
         require_free_ports(designed("guestbook"), held)
     text = str(caught.value)
-    assert all(f"port {port}," in text for port in (80, 443, 5432))
+    assert all(f"port {port}," in text for port in (80, 443, 5432, 8001))
 
 
 @pytest.mark.parametrize(
@@ -69,6 +70,7 @@ def test_every_held_port_is_told_at_once() -> None:
         ("lb1", 22, "ssh.service"),
         ("lb1", 443, "haproxy.service"),
         ("db1", 5432, "patroni.service"),
+        ("app1", 8001, "colonnade-web@1.service"),
     ],
 )
 def test_ports_nobody_needs_and_our_own_units_are_no_problem(server: str, port: int, holder: str) -> None:

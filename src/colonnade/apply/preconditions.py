@@ -15,6 +15,7 @@ from colonnade.model.actual import Actual
 from colonnade.model.design import Design
 from colonnade.model.resources import Unit
 from colonnade.model.site import Role, Site
+from colonnade.onhost.lib.unit_names import is_worker
 
 
 def require_supported_debian(design: Design, actual: Mapping[str, Actual]) -> None:
@@ -89,7 +90,8 @@ def used_ports(design: Design, name: str, actual: Actual) -> list[tuple[str, str
     problems = []
     for listener in design.layout.listeners_on[name]:
         holder, process = actual.ports.get(listener.port, ("", 0))
-        if holder and holder not in units:
+        # Workers belong to a generation, and are no units of the design.
+        if holder and holder not in units and not is_worker(listener.name, holder):
             problem = f"port {listener.port}, which {listener.component} needs, is held by {holder} (process {process})"
             problems.append((name, problem, f"disable it: systemctl disable --now {holder}"))
     return problems
