@@ -8,6 +8,8 @@ LABELS = "kind, subject, text, cause, at"
 """`at` is the time again, so that equal events are different series. Without `server`, which only says who wrote it."""
 CAUSE = "cause"
 """The kind of what is no event itself, and explains the next one with the same `subject`."""
+CAUSE_ENDED = "cause ended"
+"""The kind that takes back earlier causes with the same `subject` and `text`, if they have explained no event."""
 KEPT = "site:event:timestamp"
 """The series in which monitors keep events, also those of a server that is lost or removed."""
 DAYS = 30

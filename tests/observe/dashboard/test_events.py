@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 
+import pytest
+
 from colonnade.components.events import PROGRAM
 from colonnade.observe.dashboard.sources.prometheus_events import events
 from colonnade.observe.prometheus import Sample
@@ -46,6 +48,26 @@ def test_what_happened_long_before_is_no_cause():
     assert timeline(stopped) == []
     assert timeline(stopped, (20, "b", PATRONI, PROMOTED))[0][1] == "Patroni on c was stopped"
     assert "left no reason" in timeline(stopped, (900, "b", PATRONI, PROMOTED))[0][1]
+
+
+def test_the_restart_of_a_replica_is_no_cause():
+    def restart(seconds, server):
+        return (
+            (seconds, server, {"_PID": "1", "UNIT": "patroni.service"}, "Stopping patroni.service - Patroni..."),
+            (seconds + 4, server, PATRONI, "2026-01-15 12:00:10,001 WARNING: Postgresql is not running."),
+            (seconds + 6, server, PATRONI, "[9] LOG:  started streaming WAL from primary at 0/3000000 on timeline 1"),
+        )
+
+    lines = (*restart(10, "b"), *restart(20, "c"), *restart(30, "a"), (33, "b", PATRONI, PROMOTED))
+    assert timeline(*lines) == [("b is primary of the database", "Patroni on a was stopped")]
+
+
+@pytest.mark.parametrize(
+    "line", ["Primary crashed. Failing over.", "starting as readonly because i had the session lock"]
+)
+def test_the_crash_of_the_primary_is_a_cause(line):
+    crashed = (10, "a", PATRONI, f"2026-01-15 12:00:10,001 INFO: {line}")
+    assert timeline(crashed, (12, "b", PATRONI, PROMOTED))[0][1] == "PostgreSQL on a was not running"
 
 
 def test_a_cache_fails_over_or_hands_over():

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from colonnade.components.patroni.api import FENCED, FENCED_ITSELF, KILLING
 from colonnade.components.shared.journals import pattern_of
-from colonnade.model.events import CAUSE
+from colonnade.model.events import CAUSE, CAUSE_ENDED
 from colonnade.onhost.programs.events.record import Rule
 
 # Fields that journald sets itself: no app can write such a line.
@@ -27,11 +27,14 @@ def _rule(fields: dict[str, str], pattern: str, kind: str, subject: str, text: s
     return {"fields": fields, "pattern": pattern, "labels": labels}
 
 
+# Only the holder of the lock logs these. "Postgresql is not running" comes at each start of a replica too.
+CRASHED = r"(?:Primary crashed\. Failing over|starting as readonly because i had the session lock)"
+STOPPED = "Patroni on {server} was stopped"
 DATABASE_CAUSES = (
     (PATRONI, PATRONI_SAYS + "(?:switchover|manual failover): demoting myself", "{server} was asked to hand over"),
     (PATRONI, PATRONI_SAYS + "demot(?:ing|ed) self because (?:DCS is not|failed to update)", "{server} lost etcd"),
-    (PATRONI, PATRONI_SAYS + "Postgresql is not running", "PostgreSQL on {server} was not running"),
-    (ABOUT_PATRONI, "^Stopping ", "Patroni on {server} was stopped"),
+    (PATRONI, PATRONI_SAYS + CRASHED, "PostgreSQL on {server} was not running"),
+    (ABOUT_PATRONI, "^Stopping ", STOPPED),
     (ABOUT_PATRONI, "Main process exited, code=(?:killed|dumped)", "Patroni on {server} crashed"),
     (HANG_DETECTOR, pattern_of(KILLING), "PostgreSQL on {server} committed nothing for {seconds} s"),
     (FAILOVER, pattern_of(FENCED), "{primary} did not answer its replicas"),
@@ -49,6 +52,8 @@ RULES = (
         "the former primary left no reason: its server was lost, or the database was restored",
     ),
     *(_rule(fields, pattern, CAUSE, DATABASE, text) for fields, pattern, text in DATABASE_CAUSES),
+    # `patch` and `apply` restart the replicas just before the primary hands over.
+    _rule(PATRONI, POSTGRES_SAYS + "started streaming WAL from primary", CAUSE_ENDED, DATABASE, STOPPED),
     # Only the Sentinel that leads the failover logs this.
     _rule(
         SENTINEL,

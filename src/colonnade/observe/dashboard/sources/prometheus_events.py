@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from colonnade.model.events import CAUSE, KEPT, LABELS, METRIC
+from colonnade.model.events import CAUSE, CAUSE_ENDED, KEPT, LABELS, METRIC
 from colonnade.observe.dashboard.snapshot import Event
 from colonnade.observe.prometheus import Sample
 
@@ -24,6 +24,9 @@ def events(answers: Mapping[str, Sequence[Sample] | None]) -> tuple[Event, ...]:
         kind, subject, text, usual = (sample.labels.get(name, "") for name in ("kind", "subject", "text", "cause"))
         if kind == CAUSE:
             causes.setdefault(subject, []).append(sample)
+            continue
+        if kind == CAUSE_ENDED:
+            causes[subject] = [cause for cause in causes.get(subject, ()) if cause.labels.get("text") != text]
             continue
         recent = (cause for cause in causes.pop(subject, ()) if sample.value - cause.value < EARLIEST_CAUSE)
         reasons = dict.fromkeys(cause.labels.get("text", "") for cause in recent)
