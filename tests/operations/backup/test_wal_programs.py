@@ -11,6 +11,7 @@ import pytest
 from colonnade.components.pgbackrest.api import PUSH_WAL, ROOT
 from colonnade.components.shared.programs import python_program
 from colonnade.model.resources import ARCHIVES
+from colonnade.onhost.programs.pgbackrest import push_wal
 from colonnade.onhost.programs.pgbackrest.push_wal import ALL, choice_after_trying, choice_without_trying
 from tests.sites import design_of, example, file_of
 
@@ -35,6 +36,22 @@ def test_repositories_are_tried_once_a_minute_while_wal_is_held_up(last, age, wa
 
 def test_a_repository_is_left_out_only_if_the_other_answers():
     assert [choice_after_trying(answering) for answering in ([], ["two"], ["one", "two"])] == [ALL, "two", ALL]
+
+
+@pytest.mark.parametrize(("folder", "prefix"), [("data", ""), (".", "{}/data/")], ids=["PostgreSQL", "Patroni"])
+def test_the_waiting_segments_are_found_beside_the_segment(tmp_path, monkeypatch, folder, prefix):
+    """Before a rewind, Patroni archives what a crashed primary has left. It does so from another folder."""
+    (status := tmp_path / "data/pg_wal/archive_status").mkdir(parents=True)
+    (status / "79.ready").touch()
+    settings = {"STANZA": "s", "SINGLE_REPOSITORIES": "one two", "CHOICE": f"{tmp_path}/choice", "BACKLOG": "0"}
+    segment, commands = f"{prefix.format(tmp_path)}pg_wal/79", []
+    monkeypatch.setattr(push_wal, "read_variables", lambda: settings)
+    monkeypatch.setattr(push_wal, "run", lambda *words: int("--config=two" not in words))
+    monkeypatch.setattr(push_wal, "hand_over", commands.append)
+    monkeypatch.chdir(tmp_path / folder)
+    push_wal.main(segment)
+    (command,) = commands
+    assert "--config=two" in command and command[-1] == segment
 
 
 def install(folder: Path, path: str, program: str) -> list[str]:

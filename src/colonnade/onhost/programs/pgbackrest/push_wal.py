@@ -37,6 +37,8 @@ def choice_after_trying(answering: list[str]) -> str:
 
 def main(segment: str) -> int:
     settings = read_variables()
+    # PostgreSQL calls from the data folder. Before a rewind Patroni calls from elsewhere, with the whole path.
+    os.chdir(os.path.dirname(os.path.dirname(segment)) or ".")
 
     def push(*options: str) -> list[str]:
         return [PGBACKREST, f"--stanza={settings['STANZA']}", *options, "archive-push", segment]
