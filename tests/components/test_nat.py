@@ -61,3 +61,24 @@ def test_subnets_of_other_zones_are_reached_by_the_providers_router() -> None:
         "eth0 10.0.0.21",
         "198.18.0.2 colonnade0",
     ]
+
+
+BALANCER = """set -e
+export PATH="$PATH:/usr/sbin:/sbin"
+unshare --net sleep 30 >/dev/null 2>&1 &
+trap "kill $!" EXIT
+while [ "$(readlink /proc/$!/ns/net)" = "$(readlink /proc/self/ns/net)" ]; do sleep 0.01; done
+ip link add colonnade0 up type veth peer tunnel netns $!
+ip addr add 198.18.0.21/16 dev colonnade0
+nsenter --net --target $! sh -c 'ip addr add 198.18.0.3/16 dev tunnel && ip link set tunnel up'
+until ip link show colonnade0 | grep -q 'state UP'; do sleep 0.01; done
+"""
+
+
+@pytest.mark.skipif(not has_namespaces(), reason="no network namespaces here")
+def test_a_balancer_answers_at_once_although_a_reboot_has_changed_its_hardware_address() -> None:
+    before_reboot = "ip neigh add 198.18.0.3 lladdr 02:00:00:00:00:01 dev colonnade0 nud stale"
+    ask = "from colonnade.onhost.programs.nftables.nat_route import first_answering as first\n"
+    ask += "print(first(['198.18.0.2', '198.18.0.3'], 'colonnade0'))"
+    command = [*NAMESPACE, "sh", "-c", f'{BALANCER}{before_reboot}; "$0" -c "$1"', sys.executable, ask]
+    assert subprocess.run(command, capture_output=True, text=True, check=True).stdout == "198.18.0.3\n"

@@ -44,7 +44,7 @@ def main() -> None:
             # program again, and that makes everything anew.
             sys.exit(f"the routes through {link} are gone")
         if not used or not answers(used):
-            used = next((gateway for gateway in balancers.values() if answers(gateway)), "")
+            used = first_answering(list(balancers.values()), link)
             if used:
                 use(used, link, settings["networks"])
         time.sleep(1)
@@ -83,6 +83,13 @@ def is_routed(link: str, table: str) -> bool:
     """Returns whether the kernel's table has both routes. Its columns begin with interface, destination, gateway."""
     routes = [line.split()[:3] for line in table.splitlines()]
     return sum(name == link and gateway != "00000000" for name, _, gateway in routes) == len(HALVES)
+
+
+def first_answering(gateways: list[str], link: str) -> str:
+    """Returns the first gateway that answers, or nothing."""
+    # After a reboot a balancer can have another hardware address, and the kernel would try the old one for 8 s.
+    run("ip", "neighbour", "flush", "dev", link)
+    return next(filter(answers, gateways), "")
 
 
 def answers(gateway: str) -> bool:
