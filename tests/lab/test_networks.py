@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import re
 import subprocess
+import sys
 from collections import Counter
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from functools import partial
 from http.server import BaseHTTPRequestHandler, SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -17,6 +18,7 @@ from time import sleep, time
 
 import pytest
 
+from colonnade.components.nftables.nat import inside
 from tests.lab.conftest import standing
 from tests.lab.database import journal
 from tests.lab.machines import on
@@ -157,11 +159,7 @@ def test_private_servers_reach_the_internet_through_any_balancer(rented: LabSite
         used = balancers[on(rented, "s1", f"curl -sf -m 5 {url}")]
         # An app needs no setting for it, and gets no further than the server itself.
         assert on(rented, "s1", f"runuser -u app-web -- curl -sf -m 5 {url}") in balancers
-        for closed in (
-            f"{url}:81",
-            f"--interface colonnade0 http://{network.server(1)}:5432",
-            "http://169.254.169.254",
-        ):
+        for closed in (f"{url}:81", f"--interface colonnade0 http://{network.server(1)}:5432"):
             on(rented, "s1", f"sh -c '! curl -s -m 5 {closed}'")
         rented.lab("stop", used)
         try:
@@ -170,6 +168,21 @@ def test_private_servers_reach_the_internet_through_any_balancer(rented: LabSite
         finally:
             rented.lab("start", used)
     rented.await_verdict()
+
+
+def test_private_servers_do_not_reach_the_link_local_services_of_a_balancer(rented: LabSite) -> None:
+    """Clouds hand out a server's credentials in that range. Here a computer of the lab answers at another address."""
+    service = "169.254.77.1"
+    ask = f"curl -sS -m 5 http://{service}/"
+    with stranger(rented) as cloud, ExitStack() as stack:
+        cloud.ip("address", "add", f"{service}/32", "dev", "eth0")
+        stack.enter_context(cloud.running(sys.executable, "-m", "http.server", "80", "--bind", service))
+        tunnel = f"via {inside(rented.session.site.by_name['lb1'])} dev colonnade0"
+        for server, way in {"lb1": "dev host0", "s1": tunnel}.items():
+            on(rented, server, f"ip route add {service} {way}")
+            stack.callback(on, rented, server, f"ip route delete {service}")
+        assert "Directory listing" in on(rented, "lb1", f"{ask} --retry 30 --retry-delay 1 --retry-connrefused")
+        assert "(7) Failed to connect" in on(rented, "s1", f"{ask} 2>&1 || true")
 
 
 def test_private_servers_install_packages_and_ask_for_names_and_time(rented: LabSite, tmp_path: Path) -> None:
