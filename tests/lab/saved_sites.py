@@ -86,6 +86,10 @@ def is_usable(saved: Path) -> bool:
 
 
 def _save(site: LabSite, saved: Path) -> None:
+    # First, while the repositories still take the primary's last WAL segment. Otherwise the archive can get a gap.
+    for stop in ("systemctl stop --no-block patroni", "systemctl stop patroni"):
+        for server in site.session.site.with_role(Role.DB):
+            on(site, server.name, stop)
     complete(site.connections.close())
     machines = spec_of(site.session).all
     _shut_down(machines)
