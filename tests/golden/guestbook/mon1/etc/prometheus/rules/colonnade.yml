@@ -824,8 +824,8 @@ groups:
 
         - Is there a backup after the gap? `colonnade backup list` prints the earliest time to which you can restore.
 
-        - Why was WAL dropped? Usually the storage was unreachable for a long time. See `colonnade logs -u patroni --grep
-        archive-push --since 1d`.
+        - Why was WAL dropped? Usually the storage was unreachable for a long time, or while the primary stopped. See `colonnade
+        logs -u patroni --grep archive-push --since 1d`.
 
         Do:
 
