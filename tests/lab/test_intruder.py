@@ -24,7 +24,8 @@ from tests.lab.sites import LabSite, copied
 from tests.lab.stranger import stranger
 from tests.sites import designed
 
-METADATA = "169.254.169.254"
+# In the range that clouds use, and no cloud's own: only the test's stand-in can answer there.
+METADATA = "169.254.77.1"
 FORGED = (
     *("X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Port", "X-Forwarded-Prefix", "Forwarded", "X-Request-ID"),
     *("X-Real-IP", "X-Client-IP", "True-Client-IP", "CF-Connecting-IP", "X-Original-URL", "X-Rewrite-URL"),
@@ -56,7 +57,7 @@ def test_the_door_is_shut(pair: LabSite, attempt: Attempt) -> None:
 
 
 def test_the_clouds_credentials_are_out_of_reach(pair: LabSite) -> None:
-    """Something answers at the address that clouds use, and root on the server gets it."""
+    """Something answers at a link-local address, as in a cloud, and root on the server gets it."""
     ask = f"curl -sS -m 5 http://{METADATA}/"
     with stranger(pair) as cloud:
         cloud.ip("address", "add", f"{METADATA}/32", "dev", "eth0")
