@@ -30,6 +30,8 @@ dns = { provider = "hetzner", secrets = { auth_token = "DNS_TOKEN" } }
 """
 # The timer of these tests, in place of one each hour.
 EVERY = "[Timer]\nOnCalendar=\nOnCalendar=*:*:0/5\nRandomizedDelaySec=0\nAccuracySec=1s\n"
+# Pebble skips the challenge in half of the orders for a name that has passed it before. With 0, in one of a hundred.
+CHALLENGE_AGAIN = "sed -i '/^ExecStart/a Environment=PEBBLE_AUTHZREUSE=0' /etc/systemd/system/pebble.service"
 
 
 @pytest.fixture(scope="package")
@@ -46,6 +48,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
 def fast(site: LabSite) -> LabSite:
     """The same site with another CA, whose certificates end soon."""
     shorter = f's/("certificateValidityPeriod": )[0-9]+/\\1{LIFETIME}/'
+    on(site, "internet", f"{CHALLENGE_AGAIN} && systemctl daemon-reload")
     on(site, "internet", f"sed -Ei '{shorter}' /etc/pebble/config.json && systemctl restart pebble")
     for balancer in BALANCERS:
         timer = "/etc/systemd/system/colonnade-certificates.timer.d"

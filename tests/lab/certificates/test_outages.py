@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 from urllib.parse import urlsplit
 
@@ -45,9 +46,9 @@ def test_while_the_ca_is_away_certificates_stay_and_are_renewed_afterwards(fast:
 def test_a_name_that_points_elsewhere_stops_no_other(fast: LabSite) -> None:
     point(fast, NAMES[1], "192.0.2.1")
     time.sleep(1.2 * LIFETIME)
+    refusal = re.compile(f"{NAMES[1]}.*192.0.2.1")
+    await_true(lambda: bool(refusal.search(fast.run("status", "-e", "lab", check=False).stdout)), LIFETIME)
     assert visit(fast, NAMES[0], 3).failures == []
-    status = fast.run("status", "-e", "lab", check=False).stdout
-    assert f"{NAMES[1]}" in status and "192.0.2.1" in status
     point(fast, NAMES[1], str(urlsplit(fast.addresses[0]).hostname))
     # A start by hand joins a run of the timer that is under way, so it may take a second one.
     await_true(lambda: on(fast, "a", ORDER) is not None and not visit(fast, NAMES[1], 1).failures, 60)
