@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from subprocess import CompletedProcess
+
 import pytest
 
 from colonnade.onhost.steps import worker_ports
@@ -35,3 +37,15 @@ def test_sockets_belong_to_the_unit_of_their_process(monkeypatch: pytest.MonkeyP
         'LISTEN 0 511 *:3000 *:* users:(("node",pid=7,fd=18))\nLISTEN 0 9 [::1]:22 [::]:* users:(("sshd",pid=8))\n'
     )
     assert worker_ports.addresses_of(UNIT, sockets) == [("*", "3000")]
+
+
+def test_a_worker_is_named_that_holds_the_port_for_which_another_keeps_exiting(monkeypatch: pytest.MonkeyPatch) -> None:
+    exiting = "colonnade-web@2.service"
+    files = {"/proc/7/cgroup": f"0::/system.slice/{UNIT}"}
+    monkeypatch.setattr(worker_ports, "text", lambda path: files.get(path, "PORT=8001"))
+    sockets = CompletedProcess("ss", 0, 'LISTEN 0 511 *:4000 *:* users:(("httpd",pid=7,fd=3))\n')
+    monkeypatch.setattr(worker_ports, "run", lambda _: sockets)
+    assert worker_ports.unreachable_workers([UNIT, exiting], has_exits=True) == [
+        f"{UNIT} listens on port 4000, and not on $PORT, which is 8001: set port = 4000 in colonnade.toml"
+    ]
+    assert len(worker_ports.unreachable_workers([UNIT, exiting], has_exits=False)) == 2

@@ -126,7 +126,7 @@ def read_logs(app: str, units: Sequence[str], since: float, age: float | None = 
     matches = [word for unit in (*chosen, *map(supervised_unit, chosen)) for word in ("+", f"_SYSTEMD_UNIT={unit}")][1:]
     options = ["--namespace=*", "-q", "-o", "cat", "--no-pager", "-n", "20", f"--since=@{since:.0f}"]
     printed = run(["journalctl", *options, *matches]).stdout if chosen else ""
-    return "".join(f"{line}\n" for line in unreachable_workers([] if ended else chosen)) + printed
+    return "".join(f"{line}\n" for line in unreachable_workers(list(states), bool(ended))) + printed
 
 
 def live_apps() -> dict[str, LiveApp]:

@@ -15,11 +15,14 @@ OTHER_PORT = "{unit} listens on port {other}, and not on $PORT, which is {port}:
 ONLY_LOCAL = "{unit} listens on {address} alone, where web servers cannot reach it: let it listen on 0.0.0.0"
 
 
-def unreachable_workers(units: Sequence[str]) -> list[str]:
-    """Returns a line for each worker that does not listen where it should."""
+def unreachable_workers(units: Sequence[str], has_exits: bool) -> list[str]:
+    """Returns a line for each worker that does not listen where it should.
+
+    If some unit has exited, only workers that listen count: they may hold a fixed port that the others want too.
+    """
     sockets = run(["ss", "-Hltnp"]).stdout
     addresses = {unit: addresses_of(unit, sockets) for unit in units}
-    lines = (describe(unit, expected_port(unit), addresses[unit]) for unit in units)
+    lines = (describe(unit, expected_port(unit), own) for unit, own in addresses.items() if own or not has_exits)
     return [line for line in lines if line]
 
 
