@@ -9,6 +9,7 @@ from dataclasses import replace
 
 import pytest
 
+from colonnade.components.app.workers import port
 from colonnade.model.authority import Authority
 from tests.lab.intruder import certificates
 from tests.lab.machines import on
@@ -22,13 +23,19 @@ TLS, OLD_TLS = "/etc/colonnade/tls", "/root/old-tls"
 
 
 def ports_signed_by(site: LabSite, folder: str) -> set[str]:
-    """Ports of server b that present a certificate of the CAs in the folder."""
+    """Ports of server b that present a certificate of the CAs in the folder.
+
+    New workers alternate between two slots, so a worker's port is given as that of the first slot.
+    """
+    (app,) = designed("trio").layout.site.apps
+    first_slot = {str(port(app, worker, 1)): str(port(app, worker, 0)) for worker in range(1, app.workers + 1)}
     trusted = f"cat {folder}/ca.crt {folder}/*/ca.crt > /tmp/ca.crt"
     ports = "ss -Htln | awk '{print $4}' | grep -v ^127 | sed 's/.*://' | sort -u"
     connect = "timeout 10 openssl s_client -brief -verify_return_error -CAfile /tmp/ca.crt -connect b:$port $starttls"
     verified = f"{connect} < /dev/null 2>&1 | grep -q 'Verification: OK' && echo $port"
     options = "[ $port = 5432 ] && starttls='-starttls postgres' || starttls="
-    return set(on(site, "b", f"{trusted}; for port in $({ports}); do {options}; {verified}; done; true").split())
+    signed = on(site, "b", f"{trusted}; for port in $({ports}); do {options}; {verified}; done; true").split()
+    return {first_slot.get(number, number) for number in signed}
 
 
 def old_clients_accepted(site: LabSite) -> list[str]:
