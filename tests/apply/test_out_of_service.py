@@ -12,7 +12,7 @@ from colonnade.apply.decommission.execute import Decommission
 from colonnade.apply.decommission.plan import plan_removals, stopped_apps
 from colonnade.apply.drain import out_of_service
 from colonnade.apply.drain.out_of_service import IS_CLOSING, OutOfService
-from colonnade.apply.drain.plan import drains_of
+from colonnade.apply.drain.plan import drains_before_reload, drains_of
 from colonnade.apply.execute import Execution
 from colonnade.apply.plan import make_plan
 from colonnade.errors import UserError
@@ -72,8 +72,8 @@ def servers(monkeypatch):
 
     for module in (out_of_service, execute):
         monkeypatch.setattr(module, "run_probes", run_probes)
+        monkeypatch.setattr(module, "drain_servers", servers.noting("drain"))
     monkeypatch.setattr(out_of_service, "stop_objection", servers.objection)
-    monkeypatch.setattr(out_of_service, "drain_servers", servers.noting("drain"))
     monkeypatch.setattr(out_of_service, "wait_until_idle", servers.noting("idle?", True))
     monkeypatch.setattr(out_of_service, "POLL_SECONDS", 0)
     monkeypatch.setattr(execute, "without_operator_drains", all_drains)
@@ -130,6 +130,23 @@ def test_an_apply_undrains_what_it_has_restarted(servers):
     plan = Plan((("nginx",),), (Change("web1", "nginx", "restart", "nginx.service", stops=True),))
     assert asyncio.run(Execution(DESIGN, plan, servers.fleet, servers.progress, None).run()) == {}
     assert servers.events == ["may it stop?", "drain", "may it stop?", "idle?", "steps", "undrain"]
+
+
+@pytest.mark.parametrize(
+    ("server", "component", "events"),
+    [("web1", "nginx", ["drain", "steps", "undrain"]), ("lb1", "haproxy", ["steps"])],
+)
+def test_only_a_reload_that_closes_idle_connections_needs_a_drain(servers, server, component, events):
+    plan = Plan(((component,),), (Change(server, component, "reload", f"{component}.service"),))
+    assert asyncio.run(Execution(DESIGN, plan, servers.fleet, servers.progress, None).run()) == {}
+    assert servers.events == events
+
+
+def test_the_only_web_server_is_not_drained_for_a_reload():
+    layout = design_of(without(example("trio"), "b", "c")).layout
+    assert (
+        drains_before_reload(layout, layout.site.by_name["a"], [Change("a", "nginx", "reload", "nginx.service")]) == ()
+    )
 
 
 def removal_of(name):

@@ -7,15 +7,16 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 from itertools import chain, groupby
 
-from colonnade.apply.drain.execute import undrain_servers, without_operator_drains
+from colonnade.apply.drain.execute import drain_servers, undrain_servers, without_operator_drains
 from colonnade.apply.drain.out_of_service import LEASE_SECONDS, POLL_SECONDS, RECOVERY_SECONDS, OutOfService
-from colonnade.apply.drain.plan import drains_before_stop
+from colonnade.apply.drain.plan import drains_before_reload, drains_before_stop
 from colonnade.apply.first_start import with_joined_phases, with_units_first
 from colonnade.apply.safety import newly_unhealthy, objection
 from colonnade.apply.steps import try_changes
 from colonnade.components import discover
 from colonnade.errors import UserError
 from colonnade.model.design import Design
+from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
 from colonnade.model.plan import GENERATION, Change, Plan
 from colonnade.model.probe import Reading
@@ -100,11 +101,13 @@ class Execution:
 
     async def _apply_drained(self, changes: Changes) -> None:
         """Lifts objections, drains what stops, acts, and waits until what was healthy before is healthy again."""
-        before = await self._run_probes(changes)
+        layout, before = self.design.layout, await self._run_probes(changes)
         async with AsyncExitStack() as stack:
             for name, server_changes in changes.items():
                 if any(change.stops for change in server_changes):
                     await stack.enter_async_context(self._out_of_service(name, server_changes))
+                if drains := drains_before_reload(layout, layout.site.by_name[name], server_changes):
+                    await stack.enter_async_context(self._without_new_requests(drains))
             await self._apply(changes)
             if not self.failures:
                 await self._wait_until_recovered(before, changes)
@@ -119,6 +122,16 @@ class Execution:
         try:
             # No connections are closed: that restarts all workers, also those that this apply leaves alone.
             await OutOfService(layout, server, stopping, drains, (), self.progress).take_out(self.fleet, LEASE_SECONDS)
+            yield
+        finally:
+            await undrain_servers(self.fleet, drains)
+
+    @asynccontextmanager
+    async def _without_new_requests(self, drains: tuple[Drain, ...]) -> AsyncIterator[None]:
+        """Drains for a reload. Requests in flight outlive a reload, so nothing waits for them."""
+        drains = await without_operator_drains(self.fleet, drains)
+        try:
+            await drain_servers(self.fleet, drains, LEASE_SECONDS)
             yield
         finally:
             await undrain_servers(self.fleet, drains)

@@ -98,6 +98,8 @@ class Component:
     """Components that start first, wherever they are."""
     needed_by: tuple[str, ...] = ()
     """Components of the same server that fail requests while this one is stopped: they are drained first."""
+    drained_for_reload: bool = False
+    """Its reload closes idle connections, and would lose a request that is on its way into such a connection."""
     section: str | None = None
     """Table of the spec that holds its options."""
     options: type[Any] | None = None

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable, Mapping
 from colonnade.components import discover
 from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
+from colonnade.model.plan import Change
 from colonnade.model.site import Server
 
 
@@ -27,6 +28,13 @@ def drains_before_stop(layout: Layout, server: Server, components: Collection[st
     failing = {*components, *(name for stopped in components for name in all_components[stopped].needed_by)}
     shared = {name for name in failing if sum(map(all_components[name].in_tier, layout.site.servers)) > 1}
     return drains_of_components(drains_of(layout, server), shared)
+
+
+def drains_before_reload(layout: Layout, server: Server, changes: Iterable[Change]) -> tuple[Drain, ...]:
+    """Returns the drains without which the reloads among the server's changes could lose a request."""
+    reloaded = {change.component for change in changes if change.action == "reload"}
+    closing = [name for name, component in discover().items() if name in reloaded and component.drained_for_reload]
+    return drains_before_stop(layout, server, closing) if closing else ()
 
 
 def by_run_on(drains: Iterable[Drain]) -> Mapping[str, tuple[Drain, ...]]:

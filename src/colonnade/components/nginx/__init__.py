@@ -10,6 +10,7 @@ from colonnade.components.nginx.probes import probes
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.loss_budgets import server_lost
+from colonnade.components.shared.programs import script
 from colonnade.components.shared.release_folders import release_folders
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
@@ -25,6 +26,8 @@ from colonnade.model.site import Role, Server, Site, apps_with_uploads, host_por
 PORT = 8443
 CONFIG = "/etc/nginx/nginx.conf"
 DROP_IN = "/etc/systemd/system/nginx.service.d/50-colonnade.conf"
+RELOAD_DROP_IN = "/etc/systemd/system/nginx.service.d/60-reload.conf"
+RELOAD = f"{access_log.PROGRAMS}/reload"
 # Answers while nginx itself is healthy; says nothing of the applications behind it.
 HEALTH = "/-/nginx"
 STATIC = "/srv/colonnade"
@@ -67,6 +70,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield from access_log.resources(options.access_log)
     yield File(CONFIG, text, check="nginx -t -q -c {path}")
     yield File(DROP_IN, render("nginx", DROP_IN, logs=access_log.FOLDER, files=files))
+    yield File(RELOAD, script("nginx", "reload.sh"), mode=0o755)
+    yield File(RELOAD_DROP_IN, render("nginx", RELOAD_DROP_IN, program=RELOAD))
     yield Unit(
         "nginx.service",
         restart_on=(DROP_IN,),
@@ -94,6 +99,7 @@ COMPONENT = Component(
     options=NginxOptions,
     roles=frozenset({Role.WEB}),
     after=("endpoints",),
+    drained_for_reload=True,
     listen=listen,
     resources=resources,
     probes=probes,
