@@ -37,6 +37,7 @@ WITHOUT_DEADLINE = {
     "keepalived/watch_latency.py:main": DAEMON,
     "nftables/name_servers.py:main": DAEMON,
     "nftables/nat_route.py:main": "a daemon; with `once`, apply ends it after CHECK_SECONDS",
+    "nginx/reload.sh": "TimeoutStartSec ends a reload too",
     "nginx/sync_access_log.py:main": DAEMON,
     "onhost/lib/etcd.py:_first_answer": "ends its threads after the client's seconds",
     "onhost/lib/etcd.py:read": "_first_answer ends it",
