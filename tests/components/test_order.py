@@ -23,7 +23,7 @@ from colonnade.components.shared.private_keys import as_pem
 from colonnade.onhost.programs.public_certificates.order import NONCES, reason, retried, was_refused
 from tests.sites import LETSENCRYPT, VAULT, design_of, example, file_of, install_program, with_options
 
-TIMER = {"TRIGGER_UNIT": "colonnade-certificates.timer"}
+TIMER = {"HOURLY": "true"}
 
 
 def refusal(code: str) -> messages.Error:

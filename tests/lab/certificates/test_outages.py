@@ -49,6 +49,8 @@ def test_a_name_that_points_elsewhere_stops_no_other(fast: LabSite) -> None:
     refusal = re.compile(f"{NAMES[1]}.*192.0.2.1")
     await_true(lambda: bool(refusal.search(fast.run("status", "-e", "lab", check=False).stdout)), LIFETIME)
     assert visit(fast, NAMES[0], 3).failures == []
+    # The timer does not ask the CA again so soon.
+    await_true(lambda: f"{NAMES[1]}: no order before" in on(fast, "a", "journalctl -u colonnade-certificates"), 60)
     point(fast, NAMES[1], str(urlsplit(fast.addresses[0]).hostname))
     # A start by hand joins a run of the timer that is under way, so it may take a second one.
     await_true(lambda: on(fast, "a", ORDER) is not None and not visit(fast, NAMES[1], 1).failures, 60)

@@ -28,6 +28,7 @@ ACCOUNT, EAB, DNS = f"{ROOT}/account.pem", f"{ROOT}/eab", f"{ROOT}/dns.json"
 USER = "colonnade-certificates"
 # `neighbours` runs before HAProxy after each boot, the other one every hour.
 UNITS = {"colonnade-certificates": "", "colonnade-certificates-boot": "neighbours"}
+HOURLY = "colonnade-certificates-hourly"
 
 
 def listen(site: Site, server: Server) -> Iterable[Offer]:
@@ -67,6 +68,7 @@ def units(options: CertificateOptions) -> Iterable[Resource]:
                 template,
                 argument=argument,
                 credentials=credentials,
+                hourly=HOURLY,
                 root=ROOT,
                 user=USER,
                 folder=FOLDER,
@@ -74,7 +76,8 @@ def units(options: CertificateOptions) -> Iterable[Resource]:
             ),
         )
     timer = "/etc/systemd/system/colonnade-certificates.timer"
-    yield File(timer, render("public_certificates", timer))
+    for path in (f"/etc/systemd/system/{HOURLY}.service", timer):
+        yield File(path, render("public_certificates", path, hourly=HOURLY))
     yield Unit("colonnade-certificates.timer", reload_on=(timer,))
     yield Unit("colonnade-certificates-boot.service")
     # The first order need not wait for the timer. What the CA refuses is in `status`, it does not end an apply.

@@ -45,8 +45,7 @@ def main() -> int:
     settings: OrderSettings = read_settings(path)
     # With other settings the CA may well agree.
     known = read(memory) if os.path.exists(memory) and os.path.getmtime(memory) > os.path.getmtime(path) else {}
-    # systemd names the timer that has started a service.
-    retry_at = known.get("retry_at" if "TRIGGER_UNIT" in os.environ else "allowed_at", 0)
+    retry_at = known.get("retry_at" if "HOURLY" in os.environ else "allowed_at", 0)
     if retry_at > time.time():
         print(f"{name}: no order before {time.ctime(retry_at)}: {known['error']}", file=sys.stderr)
         return 1
