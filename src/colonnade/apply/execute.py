@@ -27,6 +27,9 @@ from colonnade.onhost.steps.plan_steps import StartUnit
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait, progress_of
 
+# Short, because the rerun of a killed apply may have no reload left after which it would undrain the server.
+RELOAD_LEASE_SECONDS = 30.0
+
 Changes = Mapping[str, tuple[Change, ...]]
 RollOut = Callable[[Layout, str, list[str]], Awaitable[None]]
 """Gives an app a generation with the applied settings, on these servers in this order. Raises UserError."""
@@ -131,7 +134,7 @@ class Execution:
         """Drains for a reload. Requests in flight outlive a reload, so nothing waits for them."""
         drains = await without_operator_drains(self.fleet, drains)
         try:
-            await drain_servers(self.fleet, drains, LEASE_SECONDS)
+            await drain_servers(self.fleet, drains, RELOAD_LEASE_SECONDS)
             yield
         finally:
             await undrain_servers(self.fleet, drains)

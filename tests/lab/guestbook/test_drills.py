@@ -49,6 +49,11 @@ def test_reads_in_flight_on_a_lost_replica_fail_no_page(guestbook: LabSite, tmp_
     assert {measure["name"]: measure["value"] for measure in run["measures"]}["failed_gets"] == 0
 
 
+def test_a_killed_apply_fails_no_request_and_leaves_no_web_server_drained(guestbook: LabSite, tmp_path: Path) -> None:
+    run = recovered_run(guestbook, tmp_path, "apply-killed")
+    assert {measure["name"]: measure["value"] for measure in run["measures"]}["failed_requests"] == 0
+
+
 def test_a_balancer_that_hears_nothing_gives_its_address_up(guestbook: LabSite, tmp_path: Path) -> None:
     """Reverted after 15 s, so that a shorter gap is its own doing."""
     run = recovered_run(guestbook, tmp_path, "balancer-cut-in")
