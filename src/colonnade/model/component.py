@@ -99,7 +99,7 @@ class Component:
     needed_by: tuple[str, ...] = ()
     """Components of the same server that fail requests while this one is stopped: they are drained first."""
     drained_for_reload: bool = False
-    """Its reload closes idle connections, and would lose a request that is on its way into such a connection."""
+    """Its reload closes idle connections, and would lose an in-flight request that it has not read yet."""
     section: str | None = None
     """Table of the spec that holds its options."""
     options: type[Any] | None = None
