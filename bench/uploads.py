@@ -41,7 +41,8 @@ def uploaded(spec: Path) -> Iterable[Row]:
         yield skipped("uploaded files", 'no app has uploads = "media"')
         return
     app, (first, second, *_) = apps[0], site.with_role(Role.APP)
-    folder = f"{app.uploads_path}/colonnade-bench"
+    assert app.uploads
+    folder = f"{app.uploads.path}/colonnade-bench"
     try:
         yield from _compared(spec, folder, first.name, second.name)
         memory = asyncio.run(_memory(site, first, uploads_unit(app)))
