@@ -142,6 +142,14 @@ def test_only_a_reload_that_closes_idle_connections_needs_a_drain(servers, serve
     assert servers.events == events
 
 
+def test_web_servers_of_one_zone_reload_one_after_the_other(servers):
+    """If all are drained, the load balancers send requests to all."""
+    design = design_of(replace(SITE, servers=tuple(replace(server, zone="fsn1") for server in SITE.servers)))
+    plan = Plan((("nginx",),), tuple(Change(name, "nginx", "reload", "nginx.service") for name in ("web1", "web2")))
+    assert asyncio.run(Execution(design, plan, servers.fleet, servers.progress, None).run()) == {}
+    assert servers.events == ["drain", "steps", "undrain"] * 2
+
+
 def test_the_only_web_server_is_not_drained_for_a_reload():
     layout = design_of(without(example("trio"), "b", "c")).layout
     assert (

@@ -95,8 +95,7 @@ class Execution:
         """Servers by failure domain. Where something stops, each server alone, those with an objection last."""
         site = self.design.layout.site
         if not any(change.stops for server in changes.values() for change in server):
-            ranked = sorted(changes, key=lambda n: site.by_name[n].domain)
-            return [tuple(group) for _, group in groupby(ranked, key=lambda n: site.by_name[n].domain)]
+            return reload_turns(self.design.layout, changes)
         readings = await run_probes(self.design.layout, self.fleet, components=_components(changes))
         late = {n for n in changes if objection(site, readings, site.by_name[n], changes[n])}
         # Not even two servers of one domain together: each was asked whether it may stop while the other runs.
@@ -160,6 +159,16 @@ class Execution:
 
 def _components(changes: Changes) -> set[str]:
     return {change.component for server_changes in changes.values() for change in server_changes}
+
+
+def reload_turns(layout: Layout, changes: Changes) -> list[tuple[str, ...]]:
+    """Groups servers by failure domain. A server that needs a drain is alone: its domain may hold its whole tier."""
+
+    def turn(name: str) -> tuple[str, str]:
+        server = layout.site.by_name[name]
+        return server.domain, name if drains_before_reload(layout, server, changes[name]) else ""
+
+    return [tuple(group) for _, group in groupby(sorted(changes, key=turn), key=turn)]
 
 
 def split_unused(changes: Changes) -> tuple[Changes, Changes]:
