@@ -133,3 +133,19 @@ def test_units_that_are_prepared_together_need_one_reload(agent: Agent) -> None:
         ["daemon-reload"],
     ]
     assert str(agent.path("web.service")) in agent.manifest["files"]
+
+
+CAUSE = '[2] FATAL:  could not access file "missing"\n'
+
+
+@pytest.mark.parametrize(
+    ("earlier", "end", "expected"),
+    [
+        (f"[1] FATAL:  older\n{CAUSE}INFO: a\n", "INFO: b\n", f"{CAUSE}…\nINFO: b\n"),
+        (f"{CAUSE}[3] FATAL:  the database system is starting up\n", "INFO: b\n", f"{CAUSE}…\nINFO: b\n"),
+        ("[1] FATAL:  older\n", CAUSE, CAUSE),
+        ("INFO: a\n", "INFO: b\n", "INFO: b\n"),
+    ],
+)
+def test_a_units_error_has_the_last_fatal_line_of_its_journal(earlier, end, expected):
+    assert units.with_fatal_error(end, earlier + end) == expected

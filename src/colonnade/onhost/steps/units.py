@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import time
 from contextlib import suppress
 from itertools import takewhile
@@ -24,6 +25,8 @@ RESOURCES = {"cpu": "a processor", "io": "the disk", "memory": "memory"}
 STARVED = 50
 # Its wait has an end all the same, after so many seconds: a broken unit on a busy server looks alike.
 STARVED_SECONDS = 900
+# Not "the database system is starting up", which PostgreSQL logs for each client that comes too early.
+FATAL = re.compile(r"\b(FATAL|PANIC):(?! +the database system is )")
 
 
 class NotReady(Failed):
@@ -162,4 +165,12 @@ def starvation(name: str) -> str:
 
 
 def journal(name: str) -> str:
-    return str(run(["journalctl", "-u", name, "-n", "15", "--no-pager", "-o", "cat"]).stdout)
+    """Returns the end of a unit's journal. Patroni logs 70 lines after each failed start, which hide the cause."""
+    words = ["journalctl", "-u", name, "--no-pager", "-o", "cat"]
+    return with_fatal_error(run([*words, "-n", "15"]).stdout, run([*words, "--since=-1min"]).stdout)
+
+
+def with_fatal_error(end: str, recent: str) -> str:
+    """Puts the last fatal error of the recent lines before the end of a journal, unless the end has that error."""
+    errors = [line for line in recent.splitlines() if FATAL.search(line)]
+    return f"{errors[-1]}\n…\n{end}" if errors and errors[-1] not in end else end
