@@ -46,9 +46,9 @@ def mount(layout: Layout, app: App, uploads: Uploads, executable: str) -> Iterab
     yield File(settings, json_settings(volume))
     yield File(unit, unit_file(app, executable, keys))
     restart_on = (unit, *(file.path for file in bucket_files))
-    yield Unit(
-        uploads_unit(app), restart_on=restart_on, ready_within=100, effect="uploaded files are unavailable for a second"
-    )
+    # JuiceFS waits for open files, until the unit's TimeoutStopSec.
+    effect = "uploaded files are unavailable on that server for 1 to 25 s"
+    yield Unit(uploads_unit(app), restart_on=restart_on, ready_within=100, effect=effect)
     yield Task(f"size of {app.name}'s uploads", f"{FORMAT} {settings}", on=(settings,), needs_primary=True)
 
 
