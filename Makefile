@@ -18,7 +18,7 @@ demo: setup-lab ## the guestbook on ten machines of this computer, in a few minu
 demo-down: setup-lab ## take the demo's machines away again (root)
 	@$(BIN)/colonnade lab down -f $(DEMO)
 
-check: setup ## linters, types and quick tests, in a minute and a half
+check: setup ## linters, types and quick tests, in a few minutes
 	@$(MAKE) --no-print-directory --jobs=2 --keep-going --output-sync=target unit types lint format imports
 
 check-changed: setup ## what your changes touch: ruff, and the tests closest to them, in ten seconds
