@@ -36,9 +36,6 @@ def with_bucket(three_servers: LabSite):
             site.run("secrets", "set", name, "-e", "lab", stdin="test")
         site.run("apply", "-e", "lab", "--yes")
         site.run("deploy", "-e", "lab")
-        # `status` shows what the last look at the bucket has found, and the next one comes in five minutes.
-        for name in "abc":
-            on(site, name, "systemctl start colonnade-backup-watch")
         site.await_verdict()
         yield site
 

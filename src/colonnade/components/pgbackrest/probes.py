@@ -4,15 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.pgbackrest.configuration import SHEET_KEPT
+from colonnade.components.pgbackrest.configuration import SHEET_KEPT, STATE
 from colonnade.components.pgbackrest.options import BackupOptions, backup_servers
 from colonnade.model.layout import Layout
 from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.site import Server
 from colonnade.onhost.lib.metrics import path_of
+from colonnade.onhost.programs.pgbackrest.keeper import DUE
 
 WATCH, VERIFICATION = path_of("backups"), path_of("backup_verification")
-END = "end"
+END, LEFT_TO_PRIMARY = "end", "left-to-primary"
 PREFIX = "colonnade_backup_"
 NOTES = {"failed": "the last backup failed", "gap": "WAL is missing since the last good backup"}
 
@@ -32,6 +33,9 @@ def read_backups(output: Output) -> Result:
         sheet=False if "sheet" in metrics else None,
         details=metrics,
     )
+    # A replica sees the bucket's first backup up to five minutes late. The primary's server knows at once.
+    if LEFT_TO_PRIMARY in output.text.splitlines() and facts.oldest is None and facts.verified is not False:
+        return Status.OK, "the primary's server makes the first backup", facts
     if metrics.get("storage_up") == "0":
         return Status.DEGRADED, "the storage of the backups does not answer", facts
     if facts.verified is False:
@@ -43,8 +47,11 @@ def read_backups(output: Output) -> Result:
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
-    sheet = f"[ -e {SHEET_KEPT} ] || echo {PREFIX}sheet 0;" if layout.site.option(BackupOptions).bucket else ""
+    commands = [f"cat {WATCH} {VERIFICATION} 2>/dev/null"]
+    if layout.site.option(BackupOptions).bucket:
+        commands += [
+            f"[ -e {SHEET_KEPT} ] || echo {PREFIX}sheet 0",
+            f"[ -e {STATE}/{DUE} ] && [ -e {layout.postgres.data}/standby.signal ] && echo {LEFT_TO_PRIMARY}",
+        ]
     if backup_servers(layout.site):
-        yield Probe(
-            "pgbackrest", "backups", f"cat {WATCH} {VERIFICATION} 2>/dev/null; {sheet} echo {END}", read_backups
-        )
+        yield Probe("pgbackrest", "backups", "; ".join([*commands, f"echo {END}"]), read_backups)

@@ -12,6 +12,8 @@ from colonnade.onhost.lib.answers import Document
 
 # In the state folder, while the last backup has failed.
 FAILED = "backup-failed"
+# In the state folder, while the storage answers and lacks a backup.
+DUE = "backup-due"
 # pgBackRest's exit status while a backup runs.
 LOCKED = 50
 # Codes in `pgbackrest info`.

@@ -28,6 +28,7 @@ from colonnade.onhost.lib.own_files import read_settings
 from colonnade.onhost.lib.wal import number_of, timeline_of
 from colonnade.onhost.programs.pgbackrest.keeper import (
     DAY,
+    DUE,
     FAILED,
     HEALTHY,
     LOCKED,
@@ -42,7 +43,7 @@ from colonnade.onhost.programs.pgbackrest.keeper import (
 Archived = dict[str, int]
 """When each WAL segment was archived, by its name."""
 # Files in the state folder.
-DUE, PRUNED, GAP = "backup-due", "pruned", "gap"
+PRUNED, GAP = "pruned", "gap"
 # Of the disk; below the first the oldest backups go, below the second also the WAL before the newest one.
 LITTLE_ROOM, NO_ROOM = 0.2, 0.1
 # Seconds; they are made each day, within 20 minutes of their hour.
