@@ -53,7 +53,8 @@ class Container:
 
     def start(self, name: str, command: str) -> None:
         """Run the command in the background. Its output is in `log(name)`, and its number in /run/NAME.pid."""
-        self.run(f"setsid {command} </dev/null >>/run/{name}.log 2>&1 & echo $! >/run/{name}.pid")
+        # Like systemd, pass on no ignored signal: a test run below `nohup` ignores SIGHUP.
+        self.run(f"setsid env --default-signal {command} </dev/null >>/run/{name}.log 2>&1 & echo $! >/run/{name}.pid")
 
     def log(self, name: str) -> str:
         return self.run(f"cat /run/{name}.log 2>/dev/null || true")
