@@ -88,7 +88,7 @@ AREAS = {
         _in("lab/backups", "total_loss") + _in("lab", "uploads_in_bucket going_live"),
         "operations/backup/*bucket operations/readiness operations/try_alerts onhost/lib/*bucket onhost/steps/*bucket "
         "operations/restore/from_bucket operations/backup/recovery_sheet operations/deploy/kept_release cli/alerts "
-        "onhost/steps/try_receivers operations/lab_bucket lab/bucket lab/s3_server",
+        "onhost/steps/try_receivers operations/lab_bucket lab/bucket lab/s3_server observe/shared_bucket",
     ),
     "capacity": Area(_in("lab", "capacity"), "drill/capacity lab/quota onhost/steps/usage components/slo/capacity"),
     "certificates": Area(_in("lab/certificates", "orders renewals outages"), "components/public_certificates"),

@@ -92,6 +92,10 @@ class ProbeFacts:
     # Of backups.
     oldest: int | None = None
     """Unix time from which on the database can be restored."""
+    newest: int | None = None
+    """Unix time at which the newest good backup ended."""
+    bucket_empty_at: int | None = None
+    """Unix time of the server's last look, if the bucket answered and had no good backup."""
     verification: int | None = None
     """Unix time of the last restore as a test."""
     verified: bool | None = None

@@ -23,6 +23,7 @@ from colonnade.observe.late_probes import (
 )
 from colonnade.observe.placement import placed_tiers, without_holder
 from colonnade.observe.releases import mixed_releases
+from colonnade.observe.shared_bucket import with_later_backups
 
 SERVING, DEGRADED, DOWN, UNKNOWN = "serving", "degraded", "down", "unknown"
 STANDING_BY = "standing by"
@@ -57,7 +58,8 @@ def judge(
 ) -> SiteStatus:
     """The verdict and everything it rests on."""
     outline = make_outline(site, discover().values())
-    return verdict(outline, lambda seen: _tiers(site, seen, planned), as_primary_sees(readings), outside, planned)
+    readings = with_later_backups(as_primary_sees(readings))
+    return verdict(outline, lambda seen: _tiers(site, seen, planned), readings, outside, planned)
 
 
 def verdict(

@@ -13,8 +13,9 @@ from colonnade.onhost.lib.metrics import path_of
 from colonnade.onhost.programs.pgbackrest.keeper import DUE
 
 WATCH, VERIFICATION = path_of("backups"), path_of("backup_verification")
-END, LEFT_TO_PRIMARY = "end", "left-to-primary"
+END = "end"
 PREFIX = "colonnade_backup_"
+NUMBERS = ("oldest", "newest", "verification", "recovery_seconds")
 NOTES = {"failed": "the last backup failed", "gap": "WAL is missing since the last good backup"}
 
 
@@ -24,18 +25,18 @@ def read_backups(output: Output) -> Result:
         return Status.UNKNOWN, "its metrics cannot be read", NO_FACTS
     lines = (line.split() for line in output.text.splitlines() if line.startswith(PREFIX))
     metrics = {name.removeprefix(PREFIX).removesuffix("_timestamp_seconds"): value for name, value in lines}
-    numbers = {name: int(metrics[name]) for name in ("oldest", "verification", "recovery_seconds") if name in metrics}
+    due_at = metrics.pop("due_at", None)
+    numbers = {name: int(metrics[name]) for name in NUMBERS if name in metrics}
     facts = ProbeFacts(
         oldest=numbers.get("oldest"),
+        newest=numbers.get("newest"),
+        bucket_empty_at=int(due_at) if due_at and "oldest" not in numbers else None,
         verification=numbers.get("verification"),
         verified=metrics["verified"] == "1" if "verified" in metrics else None,
         recovery_seconds=numbers.get("recovery_seconds"),
         sheet=False if "sheet" in metrics else None,
         details=metrics,
     )
-    # A replica sees the bucket's first backup up to five minutes late. The primary's server knows at once.
-    if LEFT_TO_PRIMARY in output.text.splitlines() and facts.oldest is None and facts.verified is not False:
-        return Status.OK, "the primary's server makes the first backup", facts
     if metrics.get("storage_up") == "0":
         return Status.DEGRADED, "the storage of the backups does not answer", facts
     if facts.verified is False:
@@ -51,7 +52,7 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     if layout.site.option(BackupOptions).bucket:
         commands += [
             f"[ -e {SHEET_KEPT} ] || echo {PREFIX}sheet 0",
-            f"[ -e {STATE}/{DUE} ] && [ -e {layout.postgres.data}/standby.signal ] && echo {LEFT_TO_PRIMARY}",
+            f"[ ! -e {STATE}/{DUE} ] || stat -c '{PREFIX}due_at %Y' {STATE}/{DUE}",
         ]
     if backup_servers(layout.site):
         yield Probe("pgbackrest", "backups", "; ".join([*commands, f"echo {END}"]), read_backups)

@@ -1,0 +1,25 @@
+"""All database servers look at the same bucket, each every five minutes, so one server can correct another."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from colonnade.model.probe import Reading, Readings, Status
+
+# A server notes the end of its look, and can have missed a backup that ended during the look.
+LOOK_SECONDS = 60
+
+
+def with_later_backups(readings: Readings) -> Readings:
+    """Withdraws a server's report of a bucket without backups if another server knows a backup from after that look."""
+    newest = max((reading.facts.newest or 0 for own in readings.values() for reading in own), default=0)
+
+    def corrected(reading: Reading) -> Reading:
+        empty_at = reading.facts.bucket_empty_at
+        is_outdated = empty_at is not None and empty_at - LOOK_SECONDS <= newest
+        # A failed test of a backup stays a reason.
+        if is_outdated and reading.facts.verified is not False:
+            return replace(reading, status=Status.OK, text="")
+        return reading
+
+    return {name: tuple(map(corrected, own)) for name, own in readings.items()}
