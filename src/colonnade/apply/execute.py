@@ -92,7 +92,7 @@ class Execution:
             self.failures.update(await try_changes(site, self.fleet, chain(*changes.values()), self.progress))
 
     async def _domains(self, changes: Changes) -> list[tuple[str, ...]]:
-        """Groups the servers by failure domain. A server that drains or stops is alone, and last if it objects."""
+        """Returns the servers in turns. If any server stops something, each is alone, and those that object last."""
         site = self.design.layout.site
         if not any(change.stops for server in changes.values() for change in server):
             return reload_turns(self.design.layout, changes)
