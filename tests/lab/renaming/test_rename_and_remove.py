@@ -125,6 +125,7 @@ def test_apply_refuses_to_guess_whether_an_app_was_renamed(site):
 
 def test_a_renamed_app_keeps_all_its_data_and_its_workers(site):
     until(lambda: bool(job_runs(site, "side")), "the job has not run", 90)
+    until(lambda: len(on(site, "a", WORKER).split()) == 1, "the worker from before the last apply runs on", 60)
     runs, workers = job_runs(site, "side"), on(site, "a", WORKER)
     edit(site, "[apps.side]", RENAMED)
     assert "nothing to do" in run(site, "apply --yes").stdout
