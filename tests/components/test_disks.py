@@ -29,7 +29,9 @@ def test_a_disk_never_shrinks_and_leaves_a_quarter_of_the_server_free(size, has,
 @pytest.mark.skipif(not os.access("/dev/loop-control", os.W_OK), reason="needs loop devices")
 def test_a_disk_grows_and_keeps_its_files(tmp_path):
     start = "import sys; from colonnade.onhost.programs.disks.$1 import main; main(*sys.argv[2:])"
+    # The server's disk is a file system of its own, since this computer's may have less than a quarter free.
     script = f"""program() {{ {sys.executable} -c "{start}" "$@" >&2; }}
+        truncate -s 4G disk; mkfs.ext4 -q disk; mkdir server; mount -o loop disk server; cd server
         mkdir mount
         program reserve $PWD/image 1; program mount $PWD daemon
         echo kept >mount/files/file
@@ -40,6 +42,6 @@ def test_a_disk_grows_and_keeps_its_files(tmp_path):
     try:
         done = subprocess.run(["unshare", "--mount", "sh", "-ec", script], cwd=tmp_path, capture_output=True, text=True)
     finally:
-        (tmp_path / "image").unlink(missing_ok=True)
+        (tmp_path / "disk").unlink(missing_ok=True)
     expected = "kept root 600 nobody 700 nobody 1G-blocks 2G refused"
     assert (done.returncode, " ".join(done.stdout.split())) == (0, expected), done.stderr
