@@ -118,7 +118,7 @@ def test_nothing_ends_a_command_but_its_stop(site: LabSite, monkeypatch: pytest.
     finally:
         site.spec.write_text(spec)
     with updates(site):
-        publish(site, 1, "keepalived")
+        publish(site, 1, "nginx")
         reboot_required(site, "a")
         patched = site.run(*PATCH, check=False)
         on(site, "a", "rm /run/reboot-required")
