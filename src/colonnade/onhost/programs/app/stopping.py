@@ -151,11 +151,12 @@ def _pipe(pid: int, descriptor: int) -> str:
 
 def own_unit() -> Members:
     """Returns what lists the other processes of this program's unit. Exits unless the unit is one of colonnade's."""
-    with open("/proc/self/mounts") as mounts, open("/proc/self/cgroup") as groups:
-        root = next(line.split()[1] for line in mounts if line.split()[2] == "cgroup2")
-        group = next(line[3:].strip() for line in groups if line.startswith("0::"))
+    with open("/proc/self/cgroup") as groups:
+        group = next((line[3:].strip() for line in groups if line.startswith("0::")), "/")
     if not os.path.basename(group).startswith("colonnade-"):
         sys.exit(f"this program runs only in a unit of an app, and not in {group}")
+    with open("/proc/self/mounts") as mounts:
+        root = next(line.split()[1] for line in mounts if line.split()[2] == "cgroup2")
 
     def members() -> set[int]:
         with open(f"{root}{group}/cgroup.procs") as pids:
