@@ -29,7 +29,7 @@ ESCAPED = str.maketrans({"\\": "\\\\", "'": "\\'", "%": "%%", "$": "$$"})
 SHELL_WORDS = re.compile(r"\w+=.*|cd|export|set|ulimit|umask|eval|if|for|while|until|case|[!{.]")
 """At the beginning: no program, but something that the shell does itself."""
 SUBSTITUTION = r"\$\([^()]*\)|\$\{[^{}]*\}|`[^`]*`"
-LITERAL = re.compile(rf"""\\.|'[^']*'|"(?:\\.|{SUBSTITUTION}|[^"])*+"|{SUBSTITUTION}|[<>]&|>\||(?<!&)&>""")
+LITERAL = re.compile(rf"""\\.|'[^']*'|"(?>\\.|{SUBSTITUTION}|[^"])*+"|{SUBSTITUTION}|[<>]&|>\||(?<!&)&>""")
 """What has an operator's characters and separates no programs: quoted text, substitutions, redirections."""
 COMMENT = re.compile(r"(?:^|\s)#.*")
 

@@ -28,7 +28,7 @@ from colonnade.spec.server_list.tables import Header, header_in, in_row
 SECTION = re.compile(r"\[([\w.-]+)(:vars|:children)?\]|([\w-]+):")
 """Of an Ansible inventory, or a heading like `db:`."""
 SSH_HOST = re.compile(r"(?im)^[ \t]*Host[ \t]+(\S+).*\n((?:[ \t]+.*\n)*?)[ \t]+HostName[ \t]+(\S+).*")
-QUOTED_CELL = re.compile(r'(?m)(?<![^,;\t\n])"(?:[^"]|"")*+"(?=[,;\t]|$)')
+QUOTED_CELL = re.compile(r'(?m)(?<![^,;\t\n])"(?>[^"]|"")*+"(?=[,;\t]|$)')
 NO_NAME = re.compile(
     r"(?i)[0-9a-f]{8}-[0-9a-f-]{27}|i-[0-9a-f]{8,}|running|active|stopped|online|offline|on|off|ansible_\w+:?"
 )

@@ -18,7 +18,7 @@ KINDS = {
     "takes locks that neither exclude nor unlock": r".*pg_(try_)?advisory_lock(_shared)?\s*\([^)]*\)",
     "listens and receives nothing": r"listen\s+\S+",
     "changes settings that other clients then get": (
-        rf"set\s+(session\s+)?+(?!local\b|transaction\b|constraints\b|({HARMLESS})\b)[\w.\"]+"
+        rf"set\s+(?>session\s+)?+(?!local\b|transaction\b|constraints\b|({HARMLESS})\b)[\w.\"]+"
         r"|select set_config\(.*false\)"
     ),
     "makes tables, cursors or statements that are gone in the next transaction": (

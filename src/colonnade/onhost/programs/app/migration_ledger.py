@@ -15,7 +15,7 @@ SHOWN = 200
 """Characters of a statement in a report."""
 
 # Statements are not parsed. Each semicolon counts as the end of a statement, also one in a string or in a comment.
-COMMENTS = r"(?:\s|--[^\r\n]*+[\r\n]|/\*(?:(?!/\*|\*/).)*+\*/)*+"
+COMMENTS = r"(?>\s|--[^\r\n]*+[\r\n]|/\*(?>(?!/\*|\*/).)*+\*/)*+"
 READING = "select|with|values|show|set|reset|lock|declare|fetch|close|deallocate|discard"
 CONTROLLING = "begin|start|savepoint|release|commit|end|rollback"
 STARTS_AS_READ = re.compile(rf"{COMMENTS}(?:\Z|(?:{READING}|{CONTROLLING})\b)", re.I | re.S)

@@ -23,7 +23,7 @@ ENDS_EARLY = "is damaged or ends early"
 
 OPENING = re.compile(rb"""--|/\*|[;\\"']|\$(?<![\w$\x80-\xff]\$)(?:[A-Za-z_\x80-\xff][\w\x80-\xff]*)?\$""")
 ESCAPES_FOLLOW = re.compile(rb"(?<![\w$\x80-\xff])[Ee]'")
-ESCAPED_TEXT = re.compile(rb"(?:[^'\\]|\\.|'')*+'", re.DOTALL)
+ESCAPED_TEXT = re.compile(rb"(?>[^'\\]|\\.|'')*+'", re.DOTALL)
 COMMENT_MARK = re.compile(rb"/\*|\*/")
 NAME = rb'(?:"(?:[^"]|"")+"|[\w$\x80-\xff]+)'
 

@@ -38,7 +38,7 @@ BEGINNING = re.compile(
     rb"SQLite format 3\0|\x37\x7f\x06[\x82\x83]"  # A database and its write-ahead log.
     rb"|PGDMP|toc\.dat\0"  # pg_dump in the custom and the tar format.
     rb"|REDIS\d{4}|VALKEY\d{3}|.{8}DUCK"
-    rb"|(?:[ \t\r]*+(?:#[^\n]*+)?\n)*+[ \t]*+(?:" + KEY + rb"|AGE-SECRET-KEY-1)",  # After comments.
+    rb"|(?>[ \t\r]*+(?:#[^\n]*+)?\n)*+[ \t]*+(?:" + KEY + rb"|AGE-SECRET-KEY-1)",  # After comments.
     re.DOTALL,
 )
 # PEM files may begin with a certificate; a binary key is a sequence that begins with a version; Fernet's is one word.
