@@ -63,3 +63,10 @@ print(*sys.modules)
     modules = subprocess.check_output((sys.executable, "-c", program), text=True).split()
     assert "colonnade.operations.apply" in modules
     assert [name for name in modules if name.startswith(("colonnade.lab", "colonnade.drill.load"))] == []
+
+
+def test_a_possessive_repeat_has_an_atomic_group() -> None:
+    """Debian 12's Python can go on from where the last round of `(?:…)*+` has failed. With `(?>…)*+` it goes back."""
+    wrong = re.compile(r"\((?!\?>)(?:[^()\n]|\([^()\n]*\))+\)[*+?]\+")
+    assert wrong.search(r"(?:\s|(?!a).)*+") and not wrong.search(r"(?>\s|(?!a).)*+")
+    assert [path for path in (ROOT / "src").rglob("*.py") if wrong.search(path.read_text())] == []
