@@ -21,6 +21,14 @@ def lacking(*words: str) -> set[str]:
 def test_images_are_built_in_tests_alone() -> None:
     assert lacking() == set()
     assert "mmdebstrap" in lacking("lab")
-    for_tests = {"chromium", "libatomic1", "lua-check", "podman", "busybox-static", "ruby-activerecord", "ruby-pg"}
-    for_tests.add("openssh-client")
+    for_tests = {
+        "chromium",
+        "libatomic1",
+        "lua-check",
+        "podman",
+        "busybox-static",
+        "ruby-activerecord",
+        "ruby-pg",
+        "openssh-client",
+    }
     assert lacking("lab", "tests") - lacking("lab") == for_tests
