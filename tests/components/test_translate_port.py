@@ -7,7 +7,8 @@ import struct
 
 import pytest
 
-from colonnade.onhost.programs.app.translate_port import USER_PORT, instructions
+from colonnade.onhost.lib.control_groups import Group
+from colonnade.onhost.programs.app.translate_port import USER_PORT, instructions, unit_folder
 
 
 def run(code: bytes, port: int) -> tuple[int, int]:
@@ -34,3 +35,14 @@ def run(code: bytes, port: int) -> tuple[int, int]:
 def test_only_the_fixed_port_becomes_another(asked: int, given: int) -> None:
     fixed = asked if given == 8001 else 3000
     assert run(instructions(fixed, 8001), asked) == (1, given)
+
+
+@pytest.mark.parametrize("below", ["", "/.control"])
+def test_the_whole_unit_gets_the_translation(below):
+    assert unit_folder(Group(f"/sys/fs/cgroup/web.service{below}", 2)) == "/sys/fs/cgroup/web.service"
+
+
+@pytest.mark.parametrize("group", [None, Group("/sys/fs/cgroup/systemd/web.service", 1)])
+def test_a_machine_without_version_2_of_control_groups_is_told_so(group):
+    with pytest.raises(SystemExit, match="needs control groups of version 2"):
+        unit_folder(group)

@@ -15,6 +15,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import NamedTuple
 
+from colonnade.onhost.lib.control_groups import own_group
+
 SHELLS = ("sh", "ash", "bash", "dash", "ksh", "mksh", "zsh")
 # The signals with which a script's trap asks a program to stop.
 REQUESTS = [signal.Signals[f"SIG{name}"] for name in ("TERM", "INT", "QUIT", "HUP", "USR1", "USR2", "WINCH")]
@@ -151,15 +153,12 @@ def _pipe(pid: int, descriptor: int) -> str:
 
 def own_unit() -> Members:
     """Returns what lists the other processes of this program's unit. Exits unless the unit is one of colonnade's."""
-    with open("/proc/self/cgroup") as groups:
-        group = next((line[3:].strip() for line in groups if line.startswith("0::")), "/")
-    if not os.path.basename(group).startswith("colonnade-"):
-        sys.exit(f"this program runs only in a unit of an app, and not in {group}")
-    with open("/proc/self/mounts") as mounts:
-        root = next(line.split()[1] for line in mounts if line.split()[2] == "cgroup2")
+    folder = group.folder if (group := own_group()) else "a machine without control groups"
+    if not os.path.basename(folder).startswith("colonnade-"):
+        sys.exit(f"this program runs only in a unit of an app, and not in {folder}")
 
     def members() -> set[int]:
-        with open(f"{root}{group}/cgroup.procs") as pids:
+        with open(f"{folder}/cgroup.procs") as pids:
             # 0 is a process of another PID namespace.
             return set(map(int, pids)) - {0, os.getpid()}
 

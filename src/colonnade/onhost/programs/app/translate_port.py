@@ -8,10 +8,11 @@ from __future__ import annotations
 import ctypes
 import os
 import platform
-import re
 import socket
 import struct
 import sys
+
+from colonnade.onhost.lib.control_groups import Group, own_group
 
 # Numbers of linux/bpf.h.
 LOAD, ATTACH = 5, 8
@@ -24,7 +25,7 @@ LOG = 65536
 
 
 def main(port: str) -> None:
-    group = os.open(control_group(), os.O_RDONLY)
+    group = os.open(unit_folder(own_group()), os.O_RDONLY)
     code = instructions(int(port), int(os.environ["PORT"]))
     for kind in (BIND4, BIND6):
         bpf(ATTACH, struct.pack("=IIII", group, load(code, kind), kind, 0))
@@ -66,9 +67,11 @@ def bpf(command: int, attributes: bytes) -> int:
     return int(result)
 
 
-def control_group() -> str:
+def unit_folder(group: Group | None) -> str:
     """Returns the folder of the unit's own control group. systemd runs an ExecStartPre in a group below it."""
-    with open("/proc/self/mounts") as mounts, open("/proc/self/cgroup") as groups:
-        root = next(line.split()[1] for line in mounts if line.split()[2] == "cgroup2")
-        match = re.search(r"^0::(.*?)(?:/\.control)?$", groups.read(), re.MULTILINE)
-    return f"{root}{match[1] if match else ''}"
+    if group is None or group.version != 2:
+        sys.exit(
+            "`port` needs control groups of version 2, which this machine lacks: "
+            "let the app listen on $PORT, or run the lab on a computer that has them"
+        )
+    return group.folder.removesuffix("/.control")
