@@ -35,7 +35,10 @@ for number in (signal.SIGTERM, signal.SIGQUIT):
 with open("pid", "w") as file:
     file.write(str(os.getpid()))
 say("ready")
-say(f"ends with {os.waitpid(child, 0)[1]}")
+# Python misses a signal that comes just before a blocking call begins, or begins again after SIGCONT.
+while not (ended := os.waitpid(child, os.WNOHANG))[0]:
+    time.sleep(0.01)
+say(f"ends with {ended[1]}")
 """
 FINISHED = ["task finished", "ends with 0"]
 SHELLS = [shell for shell in ("dash", "bash", "busybox sh") if shutil.which(shell.split()[0])]
@@ -128,6 +131,13 @@ def test_the_program_gets_one_sigterm_and_its_child_finishes(tmp_path, shell, co
 def test_a_script_that_stops_its_program_in_its_own_way_is_left_to_it(tmp_path, shell, trap):
     with running(tmp_path, *shell.split(), "-c", f"trap '{trap}; wait' TERM; ./pool & pid=$!; wait") as unit:
         assert unit.stop() == ["SIGQUIT", *FINISHED]
+
+
+def test_a_script_that_has_died_of_its_signal_keeps_no_program_suspended(tmp_path, monkeypatch):
+    # Until its parent collects it, /proc shows the dead script's SIGTERM as pending.
+    monkeypatch.setattr(stopping, "REACTION", 600)
+    with running(tmp_path, "bash", "-c", "trap true EXIT; ./pool; true") as unit:
+        assert unit.stop() == ["SIGTERM", *FINISHED]
 
 
 def test_the_program_is_asked_when_a_slow_trap_has_ended_its_script(tmp_path, monkeypatch):

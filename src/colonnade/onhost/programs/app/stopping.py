@@ -131,13 +131,14 @@ def read_process(pid: int) -> Process:
             words = [os.path.basename(os.fsdecode(word)) for word in command.read().split(b"\0")]
     except OSError:
         return Process()
-    caught, pending = int(values["SigCgt"], 16), int(values["ShdPnd"], 16)
+    state, caught, pending = values["State"][0], int(values["SigCgt"], 16), int(values["ShdPnd"], 16)
     return Process(
         parent=int(values["PPid"]),
-        state=values["State"][0],
+        state=state,
         is_shell=(words[1] if words[0] == "busybox" else words[0]) in SHELLS,
         catches_sigterm=bool(caught >> (signal.SIGTERM - 1) & 1),
-        has_request=any(pending >> (number - 1) & 1 for number in REQUESTS),
+        # A zombie still shows the signal of which it has died.
+        has_request=state != "Z" and any(pending >> (number - 1) & 1 for number in REQUESTS),
         reads=_pipe(pid, 0),
         writes=tuple(filter(None, (_pipe(pid, 1), _pipe(pid, 2)))),
         sleeps=int(values["voluntary_ctxt_switches"]),
