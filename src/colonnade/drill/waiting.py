@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import asyncio
 
+from colonnade.remote.waiting import wait_at_most
+
 
 async def pause(seconds: float, until: asyncio.Event) -> bool:
     """A pause. False, at once, when it is time to end."""
     try:
-        await asyncio.wait_for(until.wait(), seconds)
+        await wait_at_most(until.wait(), seconds)
     except TimeoutError:
         return True
     return False

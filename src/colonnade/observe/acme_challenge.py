@@ -15,6 +15,7 @@ from colonnade.components.public_certificates.api import (
 from colonnade.model.site import Site, host_port, host_under, is_wildcard
 from colonnade.model.vault import Vault
 from colonnade.observe.dns_lookup import look_up
+from colonnade.remote.waiting import wait_at_most
 
 TIMEOUT = 5.0
 TOKEN = "colonnade"  # noqa: S105 - any token is answered
@@ -63,7 +64,7 @@ async def _login_problem(site: Site, vault: Vault, name: str) -> str | None:
             pass
 
     try:
-        await asyncio.wait_for(asyncio.to_thread(log_in), TIMEOUT)
+        await wait_at_most(asyncio.to_thread(log_in), TIMEOUT)
     except ProviderNotAvailableError:
         return f"the login at {settings['provider']} was not checked: only the load balancers have its library"
     # The library raises whatever a provider's API makes of a wrong token.
@@ -77,7 +78,7 @@ async def _answer_problem(name: str, addresses: Iterable[str], expected: str, po
     for address in addresses:
         where = f"http://{host_port(address, port).removesuffix(':80')}/.well-known/acme-challenge/ for {name}"
         try:
-            answer = await asyncio.wait_for(_ask(address, name, port), TIMEOUT)
+            answer = await wait_at_most(_ask(address, name, port), TIMEOUT)
         except TimeoutError:
             return f"{where} does not answer: is port 80 open for everybody?"
         except OSError as error:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Iterable
 from dataclasses import dataclass
 
@@ -13,6 +12,7 @@ from colonnade.onhost.steps.detached import Detached, list_detached
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import wait_at_most
 
 ANSWER_SECONDS = 10.0
 
@@ -34,7 +34,7 @@ async def read_detached(fleet: Fleet, servers: Iterable[str], patience: float = 
 
     async def read_server(remote: Remote) -> list[Detached]:
         try:
-            return await asyncio.wait_for(ask(remote, list_detached), ANSWER_SECONDS * patience)
+            return await wait_at_most(ask(remote, list_detached), ANSWER_SECONDS * patience)
         except TimeoutError:
             problem = "does not say in time which detached commands it runs"
             raise UserError(remote.server.name, problem, "run the command again", exit_code=Exit.UNREACHABLE) from None

@@ -8,6 +8,7 @@ from collections.abc import Iterable
 
 from colonnade.model.site import Site, host_under
 from colonnade.observe.dns_records import dns_records
+from colonnade.remote.waiting import wait_at_most
 
 TIMEOUT = 5.0
 
@@ -31,7 +32,7 @@ async def look_up(name: str) -> set[str]:
     """The addresses of a name; none if it has no record. ConnectionError if DNS does not answer."""
     try:
         rows = asyncio.get_running_loop().getaddrinfo(host_under(name), None, type=socket.SOCK_STREAM)
-        return {str(row[4][0]) for row in await asyncio.wait_for(rows, TIMEOUT)}
+        return {str(row[4][0]) for row in await wait_at_most(rows, TIMEOUT)}
     except TimeoutError:
         raise ConnectionError(
             f"{name} cannot be looked up in DNS at the moment: no answer in {TIMEOUT:.0f} s"

@@ -20,6 +20,7 @@ from colonnade.onhost.steps.watch import watch
 from colonnade.remote.agent import open_agent
 from colonnade.remote.connection import LOST, AgentProcess, Remote, connect
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import wait_at_most
 
 # Three beats of 0.5 s may fail to come before a server counts as silent.
 SILENT_SECONDS = 1.6
@@ -111,7 +112,7 @@ class LiveServer:
         commands = [probe.command for probe in self.probes]
         async with open_agent(remote, watch, commands, self.sockets, probe_seconds) as agent:
             try:
-                while line := await asyncio.wait_for(agent.line(), RECONNECT_SECONDS):
+                while line := await wait_at_most(agent.line(), RECONNECT_SECONDS):
                     if self._agent is None:
                         # Not before: what is still reading the program would take a question for a part of it.
                         self._remote, self._agent = remote, agent
@@ -154,7 +155,7 @@ class LiveServer:
         waiting = self._answers[number] = asyncio.get_running_loop().create_future()
         try:
             self._agent.send_line(json.dumps({"run": [command, seconds], "id": number}).encode())
-            return await asyncio.wait_for(waiting, seconds + ANSWER_SECONDS)
+            return await wait_at_most(waiting, seconds + ANSWER_SECONDS)
         except TimeoutError:
             return None
         finally:

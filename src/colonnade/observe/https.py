@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import asyncio
 import ssl
 from collections.abc import Mapping
 from dataclasses import dataclass
 from types import MappingProxyType
 
 from colonnade.onhost.steps.https import exchange
+from colonnade.remote.waiting import wait_at_most
 
 NO_HEADERS: Mapping[str, str] = MappingProxyType({})
 # Bytes of a body: about what TCP sends before its first acknowledgement. The rest would measure this computer's link.
@@ -36,4 +36,4 @@ async def get(
 
     Raises OSError when there is no answer, and TimeoutError after `within` seconds.
     """
-    return Answer(*await asyncio.wait_for(exchange((address, port), host, path, headers, context, most), within))
+    return Answer(*await wait_at_most(exchange((address, port), host, path, headers, context, most), within))

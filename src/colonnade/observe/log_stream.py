@@ -15,6 +15,7 @@ from colonnade.observe.log_merge import LogMerge
 from colonnade.observe.logs import Line, command, parsed
 from colonnade.remote.clock import Moment, server_time
 from colonnade.remote.connection import Remote, connect
+from colonnade.remote.waiting import wait_at_most
 
 # A line needs milliseconds from a daemon to here; servers whose clocks agree by chrony are in order within this.
 PATIENCE = 0.5
@@ -133,7 +134,7 @@ async def merged_lines(tail: LogQuery, servers: Mapping[str, Server]) -> AsyncGe
 async def _take(queue: Queue, merging: LogMerge) -> None:
     """Takes what has come; waits no longer than lines may be held back."""
     with suppress(TimeoutError):
-        log, line = await asyncio.wait_for(queue.get(), PATIENCE if merging.waits else None)
+        log, line = await wait_at_most(queue.get(), PATIENCE if merging.waits else None)
         if line:
             merging.add(log, line, monotonic())
         else:

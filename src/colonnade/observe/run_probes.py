@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Collection, Mapping
 
 from colonnade.components import discover
@@ -17,6 +16,7 @@ from colonnade.onhost.steps.probe import run_commands
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import wait_at_most
 
 # One probe's time on the server, and what the whole answer may take beyond it.
 PROBE_SECONDS = 3.0
@@ -67,7 +67,7 @@ async def readings(remote: Remote, probes: tuple[Probe, ...], patience: float) -
     commands, seconds = [probe.command for probe in probes], PROBE_SECONDS * patience
     step = run_with_patroni if any(map(is_question, commands)) else run_commands
     try:
-        answer = await asyncio.wait_for(
+        answer = await wait_at_most(
             ask(remote, step, commands=commands, timeout=seconds), seconds + ANSWER_SECONDS * patience
         )
     except TimeoutError:

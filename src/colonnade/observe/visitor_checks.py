@@ -13,6 +13,7 @@ from colonnade.model.site import Site, host_under
 from colonnade.observe.dns_lookup import difference, look_up
 from colonnade.observe.external_check import CERTIFICATE_PROBLEMS, TIMEOUT
 from colonnade.observe.routes import routed_addresses
+from colonnade.remote.waiting import wait_at_most
 
 
 async def name_problems(site: Site) -> list[str]:
@@ -48,7 +49,7 @@ async def certificate_problems(site: Site, port: int = 443) -> list[str]:
 async def _certificate_problem(address: str, port: int, host: str, context: ssl.SSLContext) -> str | None:
     try:
         connecting = asyncio.open_connection(address, port, ssl=context, server_hostname=host)
-        _, writer = await asyncio.wait_for(connecting, TIMEOUT)
+        _, writer = await wait_at_most(connecting, TIMEOUT)
     except ssl.SSLCertVerificationError as error:
         return f"{host}: {CERTIFICATE_PROBLEMS.get(error.verify_code, error.verify_message).format(name=host)}"
     except OSError as error:

@@ -24,7 +24,7 @@ from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.session import Session
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import Wait, waiting_for
+from colonnade.remote.waiting import Wait, wait_at_most, waiting_for
 from colonnade.spec import Loaded
 from colonnade.trial.builds import Bundles
 from colonnade.trial.facts import errors, pages
@@ -197,7 +197,7 @@ class Rounds:
         """Runs each scheduled job once, one after the other. A long job goes on beside the next."""
         while self.jobs:
             with suppress(TimeoutError):
-                await asyncio.wait_for(self.running.start(self.jobs.pop(0), self.network).ended.wait(), JOB)
+                await wait_at_most(self.running.start(self.jobs.pop(0), self.network).ended.wait(), JOB)
 
     async def prune(self, app: App) -> None:
         """Removes the releases of earlier rounds."""
@@ -208,7 +208,7 @@ class Rounds:
 async def _show_if_long(run: Run, log: Log) -> None:
     """Waits for a migration. Once it takes long, its lines are logged as they come."""
     with suppress(TimeoutError):
-        await asyncio.wait_for(run.ended.wait(), LONG)
+        await wait_at_most(run.ended.wait(), LONG)
         return
     name = run.program.app.spec_name
 

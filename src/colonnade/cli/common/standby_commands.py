@@ -8,6 +8,7 @@ from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from colonnade.operations.commands import May, find_command
+from colonnade.remote.waiting import wait_at_most
 
 if TYPE_CHECKING:
     from colonnade.remote.connection import Remote
@@ -19,7 +20,6 @@ SECONDS = 5
 async def check_role(words: Sequence[str], remotes: Mapping[str, Remote]) -> None:
     """Raises UserError if the command needs a site that serves, and these servers stand by."""
     # Here, not above: most refusals need no SSH.
-    import asyncio
 
     from colonnade.observe.standby import serving_partner, standing_by
     from colonnade.remote.fleet import Fleet
@@ -27,7 +27,7 @@ async def check_role(words: Sequence[str], remotes: Mapping[str, Remote]) -> Non
     may, partner = find_command(words)[1], None
     if May.CHANGE_ROLE not in may:
         with suppress(TimeoutError):
-            partner = await asyncio.wait_for(serving_partner(Fleet(remotes)), SECONDS)
+            partner = await wait_at_most(serving_partner(Fleet(remotes)), SECONDS)
     if partner and May.ON_STANDBY not in may:
         raise standing_by(*partner)
     if partner:

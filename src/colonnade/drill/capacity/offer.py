@@ -24,6 +24,7 @@ from colonnade.lab import quota
 from colonnade.onhost.steps.usage import Counters, read_counters
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import wait_at_most
 
 # Seconds: until connections are open; the least that shows what servers use; between two looks at the limits.
 WARM_UP, SHORTEST, LOOK = 1.0, 3.0, 0.5
@@ -82,7 +83,7 @@ class Offer:
         return replace(usual, streams=streams, visitors=(), addresses=addresses)
 
     async def _counters(self) -> dict[str, Counters]:
-        answers, _ = await self.fleet.run_on(lambda remote: asyncio.wait_for(ask(remote, read_counters), READING))
+        answers, _ = await self.fleet.run_on(lambda remote: wait_at_most(ask(remote, read_counters), READING))
         return answers
 
     def _usage(self, before: Mapping[str, Counters], after: Mapping[str, Counters]) -> dict[str, Usage]:

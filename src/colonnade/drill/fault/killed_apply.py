@@ -22,6 +22,7 @@ from colonnade.model.fault import Fault
 from colonnade.model.site import Role, Site
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import wait_at_most
 
 COMPONENT = "operator"
 DEPLOY, VERIFY, RECOVER = "deploy", "verify-backup", "recover"
@@ -157,7 +158,7 @@ class Operator:
     async def finish(self) -> Reverted:
         """The same command again, to its end."""
         process = await self._apply()
-        _, errors = await asyncio.wait_for(process.communicate(), APPLY_SECONDS)
+        _, errors = await wait_at_most(process.communicate(), APPLY_SECONDS)
         if process.returncode:
             raise UserError(COMPONENT, "the apply that was run again failed", detail=errors.decode(errors="replace"))
         return Reverted(time.monotonic(), itself=False)

@@ -16,6 +16,7 @@ from colonnade.model.site import Access, Server
 from colonnade.onhost.steps.relay import relay
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.remote.connection import Remote, connect
+from colonnade.remote.waiting import wait_at_most
 
 # The port is only a part of the socket's name: libpq's convention, which asyncpg follows.
 PORT = 6432
@@ -71,7 +72,7 @@ class SqlRelay:
             try:
                 self._remote = remote
                 self._link = link = await start(remote, self.command, payload(relay, self.target))
-                await asyncio.wait_for(link.ready.wait(), READY_SECONDS)
+                await wait_at_most(link.ready.wait(), READY_SECONDS)
                 if self._requested.is_set():
                     self.up.set()
                     await link.ended.wait()

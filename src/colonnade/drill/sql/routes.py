@@ -18,6 +18,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Server
+from colonnade.remote.waiting import wait_at_most
 
 # All servers at once; more than a login's own limit, so that it is the login that says why.
 REACH_SECONDS = 15.0
@@ -79,7 +80,7 @@ async def open_routes(layout: Layout, app: App) -> AsyncIterator[Routes]:
         for relay in relays:
             await stack.enter_async_context(open_relay(relay))
         with suppress(TimeoutError):
-            await asyncio.wait_for(asyncio.gather(*(relay.up.wait() for relay in relays)), REACH_SECONDS)
+            await wait_at_most(asyncio.gather(*(relay.up.wait() for relay in relays)), REACH_SECONDS)
         if not routes.up:
             raise UserError(app.name, "no app server can be reached", "colonnade status", exit_code=Exit.UNREACHABLE)
         yield routes

@@ -15,6 +15,7 @@ from colonnade.drill.streams.plan import Held, Tally
 from colonnade.drill.target import DrillTarget
 from colonnade.errors import UserError
 from colonnade.observe.routes import routed_addresses
+from colonnade.remote.waiting import wait_at_most
 
 CHECKER = "connections"
 # All must be open by then: 1,200 handshakes, on a computer that may run the whole site too.
@@ -45,7 +46,7 @@ async def open_connections(plan: Held, findings: list[Finding]) -> AsyncIterator
         process.stdin.write(json.dumps(asdict(plan)).encode() + b"\n")
         opened = b""
         with suppress(TimeoutError):
-            opened = await asyncio.wait_for(process.stdout.readline(), OPEN_WITHIN)
+            opened = await wait_at_most(process.stdout.readline(), OPEN_WITHIN)
         if not opened:
             raise UserError("connections", f"not all were open within {OPEN_WITHIN:.0f} s", "see colonnade logs")
         try:

@@ -12,6 +12,7 @@ from colonnade.drill.sql.driver import ERRORS
 from colonnade.drill.sql.routes import Route, Routes
 from colonnade.errors import UserError
 from colonnade.model.scripts import sql_script
+from colonnade.remote.waiting import wait_at_most
 
 TABLES, COPY = sql_script("drill/workload", "bulk-tables"), sql_script("drill/workload", "bulk-copy")
 # Bytes of a row, of one step of the filling, and at most of one transaction of the writer.
@@ -50,6 +51,6 @@ async def write(routes: Routes, size: int, until: asyncio.Event) -> None:
 async def _execute(route: Route, script: str) -> None:
     connection = await route.connect()
     try:
-        await asyncio.wait_for(connection.execute(f"BEGIN; {script}; COMMIT"), PATIENCE)
+        await wait_at_most(connection.execute(f"BEGIN; {script}; COMMIT"), PATIENCE)
     finally:
         connection.terminate()

@@ -9,6 +9,7 @@ from time import monotonic
 
 from colonnade.observe.dashboard.page import Parts, parts, title
 from colonnade.observe.dashboard.snapshot import Snapshot
+from colonnade.remote.waiting import wait_at_most
 
 # Also when nothing changed: a page without an event for three seconds says that it is disconnected.
 HEARTBEAT = 1.0
@@ -45,7 +46,7 @@ class LiveUpdates:
             yield self._event({name: html for name, html in now.items() if changed.get(name) != html})
             changed = now
             try:
-                await asyncio.wait_for(news.wait(), HEARTBEAT)
+                await wait_at_most(news.wait(), HEARTBEAT)
             except TimeoutError:
                 continue
 

@@ -25,6 +25,7 @@ from colonnade.observe.dashboard.snapshot import Observation
 from colonnade.observe.dashboard.sources.prometheus_poll import BOTH, Ask, History, PrometheusAnswer
 from colonnade.observe.prometheus import query
 from colonnade.observe.top import LIVE_SECONDS, Top, load_queries, load_tables
+from colonnade.remote.waiting import wait_at_most
 
 SECONDS = 5.0
 LONGEST = 16 << 20
@@ -91,7 +92,7 @@ def prometheus_client(name: str, address: str, port: int, context: ssl.SSLContex
 
     async def _page(path: str) -> str | None:
         try:
-            return await asyncio.wait_for(fetch(name, address, port, path, context), SECONDS)
+            return await wait_at_most(fetch(name, address, port, path, context), SECONDS)
         except (OSError, TimeoutError, asyncio.IncompleteReadError, asyncio.LimitOverrunError):
             return None
 

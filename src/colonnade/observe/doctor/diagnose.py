@@ -21,6 +21,7 @@ from colonnade.onhost.steps.probe import run_commands as run_on_server
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.waiting import wait_at_most
 
 # The server's own work comes first: few questions at a time, and so few connections to the database.
 AT_ONCE = 3
@@ -56,7 +57,7 @@ async def run_commands(remote: Remote, commands: Sequence[str]) -> dict[str, Out
     """Run the commands, and return the output of each. Raises UserError if the server takes too long."""
     question = ask(remote, run_on_server, commands=commands, timeout=COMMAND_SECONDS, at_once=AT_ONCE)
     try:
-        outputs = await asyncio.wait_for(question, ANSWER_SECONDS)
+        outputs = await wait_at_most(question, ANSWER_SECONDS)
     except TimeoutError:
         raise UserError(remote.server.name, "no answer in time", "colonnade status") from None
     return {command: Output(*output) for command, output in zip(commands, outputs, strict=True)}

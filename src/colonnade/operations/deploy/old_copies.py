@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import re
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import asynccontextmanager, suppress
@@ -12,6 +11,7 @@ from colonnade.components.app.api import OldCopy, describe_old_copy, parse_old_c
 from colonnade.errors import UserError
 from colonnade.onhost.steps.background import instances
 from colonnade.operations.deploy.server_steps import QUICK, AppServers
+from colonnade.remote.waiting import wait_at_most
 
 # In the words of PostgreSQL, PgBouncer, Valkey, the kernel and the usual runtimes.
 SHORTAGE = re.compile(
@@ -53,7 +53,7 @@ async def naming_old_copies(all_servers: Sequence[AppServers]) -> AsyncIterator[
         for servers in all_servers if error.detail or is_shortage else ():
             # A server that does not answer must not hide the error.
             with suppress(UserError, TimeoutError):
-                seconds, copies = int(monotonic() - began), await asyncio.wait_for(find_old_copies(servers), QUICK)
+                seconds, copies = int(monotonic() - began), await wait_at_most(find_old_copies(servers), QUICK)
                 older = {name: [copy for copy in own if copy.age >= seconds] for name, own in copies.items()}
                 lines += describe_copies(older)
         if lines:

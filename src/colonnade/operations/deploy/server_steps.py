@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import time
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass, replace
@@ -49,7 +48,7 @@ from colonnade.operations.deploy.rollout import Switch
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import wait_for_all
+from colonnade.remote.waiting import wait_at_most, wait_for_all
 
 # Seconds for what only looks or renames; a busy server needs 1.
 QUICK = 30.0
@@ -256,6 +255,6 @@ class AppServers:
 
 async def in_time(server: Server, what: str, within: float, answer: Awaitable[R]) -> R:
     try:
-        return await asyncio.wait_for(answer, within)
+        return await wait_at_most(answer, within)
     except TimeoutError as error:
         raise UserError(server.name, f"{what} took longer than {within:.0f} s", "see colonnade status") from error

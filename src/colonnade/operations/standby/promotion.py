@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from functools import partial
 
 from colonnade.components.patroni.api import RESET
@@ -19,6 +18,7 @@ from colonnade.operations.standby.following import LOGS, PATIENCE, Pace, await_f
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.operations.uploads.mounts import unmounted_uploads
 from colonnade.remote.agent import ask
+from colonnade.remote.waiting import wait_at_most
 
 AGAIN = "run the same command again"
 RESTORE = "to restore the newest backup: colonnade stand-by"
@@ -33,7 +33,7 @@ async def replay_archive(
     with servers.waiting(f"the list of what {partner} has archived"):
         await thaw(servers)
         try:
-            target = await asyncio.wait_for(find_target(servers.first_database, None, PARTNER_CONFIG), listing)
+            target = await wait_at_most(find_target(servers.first_database, None, PARTNER_CONFIG), listing)
         except TimeoutError:
             raise UserError("backups.bucket", "the bucket does not list the archive") from None
     for warning in target.warnings:

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from colonnade.errors import UserError
 from colonnade.operations.deploy.build.uv import UnreachableError
+from colonnade.remote.waiting import wait_at_most
 
 if TYPE_CHECKING:
     from rattler import Client
@@ -62,7 +63,7 @@ def solve(requirement: str, title: str, machine: str, where: str, limit: float =
     gateway = rattler.Gateway(client=_client())
     solving = rattler.solve([channel], [requirement], gateway, platforms, virtual_packages=system)
     try:
-        records = asyncio.run(asyncio.wait_for(solving, limit))
+        records = asyncio.run(wait_at_most(solving, limit))
     except SolverError:
         return []
     except (GatewayError, TimeoutError) as error:
