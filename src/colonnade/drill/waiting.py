@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from colonnade.remote.waiting import wait_at_most
+from colonnade.onhost.lib.time_limit import wait_at_most
 
 
 async def pause(seconds: float, until: asyncio.Event) -> bool:

@@ -15,7 +15,7 @@ from colonnade.components.public_certificates.api import (
 from colonnade.model.site import Site, host_port, host_under, is_wildcard
 from colonnade.model.vault import Vault
 from colonnade.observe.dns_lookup import look_up
-from colonnade.remote.waiting import wait_at_most
+from colonnade.onhost.lib.time_limit import wait_at_most
 
 TIMEOUT = 5.0
 TOKEN = "colonnade"  # noqa: S105 - any token is answered

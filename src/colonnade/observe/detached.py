@@ -8,11 +8,11 @@ from dataclasses import dataclass
 from colonnade.errors import Exit, UserError
 from colonnade.model.probe import Readings, Status
 from colonnade.model.site import Role, Site
+from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.detached import Detached, list_detached
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import wait_at_most
 
 ANSWER_SECONDS = 10.0
 

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 
 from colonnade.model.site import Site, host_under
 from colonnade.observe.dns_records import dns_records
-from colonnade.remote.waiting import wait_at_most
+from colonnade.onhost.lib.time_limit import wait_at_most
 
 TIMEOUT = 5.0
 

@@ -16,11 +16,11 @@ from colonnade.errors import UserError
 from colonnade.model.probe import Output, Probe, Reading, Status
 from colonnade.model.site import Access, Server
 from colonnade.observe.run_probes import PROBE_SECONDS, as_reading, unknown
+from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.watch import watch
 from colonnade.remote.agent import open_agent
 from colonnade.remote.connection import LOST, AgentProcess, Remote, connect
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import wait_at_most
 
 # Three beats of 0.5 s may fail to come before a server counts as silent.
 SILENT_SECONDS = 1.6

@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from types import MappingProxyType
 
+from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.https import exchange
-from colonnade.remote.waiting import wait_at_most
 
 NO_HEADERS: Mapping[str, str] = MappingProxyType({})
 # Bytes of a body: about what TCP sends before its first acknowledgement. The rest would measure this computer's link.

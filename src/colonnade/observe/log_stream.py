@@ -13,9 +13,9 @@ from colonnade.errors import UserError
 from colonnade.model.site import Access, Server
 from colonnade.observe.log_merge import LogMerge
 from colonnade.observe.logs import Line, command, parsed
+from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.remote.clock import Moment, server_time
 from colonnade.remote.connection import Remote, connect
-from colonnade.remote.waiting import wait_at_most
 
 # A line needs milliseconds from a daemon to here; servers whose clocks agree by chrony are in order within this.
 PATIENCE = 0.5

@@ -11,12 +11,12 @@ from colonnade.model.layout import Layout
 from colonnade.model.partner import STANDBY
 from colonnade.model.probe import CURL_TIMED_OUT, NO_ANSWER, TIMED_OUT, Output, Probe, Reading, Status, stands_by_for
 from colonnade.model.site import Server
+from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.patroni_probe import is_question, run_with_patroni
 from colonnade.onhost.steps.probe import run_commands
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import wait_at_most
 
 # One probe's time on the server, and what the whole answer may take beyond it.
 PROBE_SECONDS = 3.0

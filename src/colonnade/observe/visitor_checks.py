@@ -13,7 +13,7 @@ from colonnade.model.site import Site, host_under
 from colonnade.observe.dns_lookup import difference, look_up
 from colonnade.observe.external_check import CERTIFICATE_PROBLEMS, TIMEOUT
 from colonnade.observe.routes import routed_addresses
-from colonnade.remote.waiting import wait_at_most
+from colonnade.onhost.lib.time_limit import wait_at_most
 
 
 async def name_problems(site: Site) -> list[str]:

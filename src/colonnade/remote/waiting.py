@@ -11,14 +11,11 @@ from copy import copy
 from dataclasses import dataclass
 from threading import Event, Thread
 from time import monotonic
-from typing import TypeVar
 
 from colonnade.errors import UserError
 from colonnade.model.durations import describe_length
 from colonnade.model.probe import Readings
 from colonnade.model.progress import Report, WaitLine, WaitState, silent
-
-T = TypeVar("T")
 
 # Seconds before the first line of a wait, and at least between two lines.
 SAY_EVERY = 2.0
@@ -145,18 +142,3 @@ async def wait_for_all(work: Iterable[Awaitable[object]]) -> None:
     for failure in await asyncio.gather(*work, return_exceptions=True):
         if isinstance(failure, BaseException):
             raise failure
-
-
-async def wait_at_most(work: Awaitable[T], seconds: float | None) -> T:
-    """Returns the work's result, or raises TimeoutError. An interruption during the wait is never lost.
-
-    Python 3.11's `asyncio.wait_for` drops a cancellation, and with it Ctrl-C, that comes together with the result.
-    """
-    task = asyncio.current_task()
-    assert task is not None  # noqa: S101 - a coroutine runs in a task
-    earlier = task.cancelling()
-    try:
-        return await asyncio.wait_for(work, seconds)  # noqa: TID251
-    finally:
-        if task.cancelling() > earlier:
-            raise asyncio.CancelledError

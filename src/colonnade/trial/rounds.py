@@ -16,6 +16,7 @@ from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.progress import Log, server_lines, silent
 from colonnade.model.site import Site
+from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.in_use import prune_releases
 from colonnade.onhost.steps.release import set_links
 from colonnade.operations.deploy.build.bundle import Bundle
@@ -24,7 +25,7 @@ from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.session import Session
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import Wait, wait_at_most, waiting_for
+from colonnade.remote.waiting import Wait, waiting_for
 from colonnade.spec import Loaded
 from colonnade.trial.builds import Bundles
 from colonnade.trial.facts import errors, pages

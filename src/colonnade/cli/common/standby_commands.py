@@ -7,8 +7,8 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
+from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.operations.commands import May, find_command
-from colonnade.remote.waiting import wait_at_most
 
 if TYPE_CHECKING:
     from colonnade.remote.connection import Remote

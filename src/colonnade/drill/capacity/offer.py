@@ -21,10 +21,10 @@ from colonnade.drill.site_load import load
 from colonnade.drill.target import DrillTarget
 from colonnade.errors import UserError
 from colonnade.lab import quota
+from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.usage import Counters, read_counters
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import wait_at_most
 
 # Seconds: until connections are open; the least that shows what servers use; between two looks at the limits.
 WARM_UP, SHORTEST, LOOK = 1.0, 3.0, 0.5

@@ -20,9 +20,9 @@ from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.fault import Fault
 from colonnade.model.site import Role, Site
+from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import wait_at_most
 
 COMPONENT = "operator"
 DEPLOY, VERIFY, RECOVER = "deploy", "verify-backup", "recover"

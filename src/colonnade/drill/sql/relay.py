@@ -13,10 +13,10 @@ import asyncssh
 from colonnade.drill.sql.link import Carried, Link, start
 from colonnade.errors import UserError
 from colonnade.model.site import Access, Server
+from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.relay import relay
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.remote.connection import Remote, connect
-from colonnade.remote.waiting import wait_at_most
 
 # The port is only a part of the socket's name: libpq's convention, which asyncpg follows.
 PORT = 6432

@@ -18,7 +18,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Server
-from colonnade.remote.waiting import wait_at_most
+from colonnade.onhost.lib.time_limit import wait_at_most
 
 # All servers at once; more than a login's own limit, so that it is the login that says why.
 REACH_SECONDS = 15.0

@@ -15,7 +15,7 @@ from colonnade.drill.streams.plan import Held, Tally
 from colonnade.drill.target import DrillTarget
 from colonnade.errors import UserError
 from colonnade.observe.routes import routed_addresses
-from colonnade.remote.waiting import wait_at_most
+from colonnade.onhost.lib.time_limit import wait_at_most
 
 CHECKER = "connections"
 # All must be open by then: 1,200 handshakes, on a computer that may run the whole site too.

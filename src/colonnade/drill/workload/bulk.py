@@ -12,7 +12,7 @@ from colonnade.drill.sql.driver import ERRORS
 from colonnade.drill.sql.routes import Route, Routes
 from colonnade.errors import UserError
 from colonnade.model.scripts import sql_script
-from colonnade.remote.waiting import wait_at_most
+from colonnade.onhost.lib.time_limit import wait_at_most
 
 TABLES, COPY = sql_script("drill/workload", "bulk-tables"), sql_script("drill/workload", "bulk-copy")
 # Bytes of a row, of one step of the filling, and at most of one transaction of the writer.

@@ -9,7 +9,7 @@ from time import monotonic
 
 from colonnade.observe.dashboard.page import Parts, parts, title
 from colonnade.observe.dashboard.snapshot import Snapshot
-from colonnade.remote.waiting import wait_at_most
+from colonnade.onhost.lib.time_limit import wait_at_most
 
 # Also when nothing changed: a page without an event for three seconds says that it is disconnected.
 HEARTBEAT = 1.0

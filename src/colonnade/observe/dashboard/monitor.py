@@ -25,7 +25,7 @@ from colonnade.observe.dashboard.snapshot import Observation
 from colonnade.observe.dashboard.sources.prometheus_poll import BOTH, Ask, History, PrometheusAnswer
 from colonnade.observe.prometheus import query
 from colonnade.observe.top import LIVE_SECONDS, Top, load_queries, load_tables
-from colonnade.remote.waiting import wait_at_most
+from colonnade.onhost.lib.time_limit import wait_at_most
 
 SECONDS = 5.0
 LONGEST = 16 << 20

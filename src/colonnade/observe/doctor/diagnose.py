@@ -17,11 +17,11 @@ from colonnade.model.site import Role, Server
 from colonnade.observe.doctor.findings import findings_of, unreachable, without_histories
 from colonnade.observe.prometheus import curl, query, samples
 from colonnade.observe.standby import serving_partner
+from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.probe import run_commands as run_on_server
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import wait_at_most
 
 # The server's own work comes first: few questions at a time, and so few connections to the database.
 AT_ONCE = 3

@@ -9,9 +9,9 @@ from time import monotonic
 
 from colonnade.components.app.api import OldCopy, describe_old_copy, parse_old_copies
 from colonnade.errors import UserError
+from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.background import instances
 from colonnade.operations.deploy.server_steps import QUICK, AppServers
-from colonnade.remote.waiting import wait_at_most
 
 # In the words of PostgreSQL, PgBouncer, Valkey, the kernel and the usual runtimes.
 SHORTAGE = re.compile(

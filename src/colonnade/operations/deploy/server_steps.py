@@ -26,6 +26,7 @@ from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
 from colonnade.model.plan import CopyRelease
 from colonnade.model.site import Role, Server, runs_on
+from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.lib.unit_names import instance_name
 from colonnade.onhost.steps.app_survey import read_logs, read_states, survey
 from colonnade.onhost.steps.generations import (
@@ -48,7 +49,7 @@ from colonnade.operations.deploy.rollout import Switch
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import wait_at_most, wait_for_all
+from colonnade.remote.waiting import wait_for_all
 
 # Seconds for what only looks or renames; a busy server needs 1.
 QUICK = 30.0

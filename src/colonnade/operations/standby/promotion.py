@@ -9,6 +9,7 @@ from colonnade.components.pgbackrest.api import FOLLOW, PARTNER_CONFIG
 from colonnade.errors import UserError
 from colonnade.model.progress import WaitLine
 from colonnade.onhost.lib.standby_paths import FOLLOWER, FROZEN, STANDS_BY
+from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.follower import Follower
 from colonnade.onhost.steps.takeover_marks import Choice, read_choice, write_choice
 from colonnade.operations.backup.server_programs import find_target
@@ -18,7 +19,6 @@ from colonnade.operations.standby.following import LOGS, PATIENCE, Pace, await_f
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.operations.uploads.mounts import unmounted_uploads
 from colonnade.remote.agent import ask
-from colonnade.remote.waiting import wait_at_most
 
 AGAIN = "run the same command again"
 RESTORE = "to restore the newest backup: colonnade stand-by"

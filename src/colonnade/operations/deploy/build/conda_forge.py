@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from colonnade.errors import UserError
+from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.operations.deploy.build.uv import UnreachableError
-from colonnade.remote.waiting import wait_at_most
 
 if TYPE_CHECKING:
     from rattler import Client
