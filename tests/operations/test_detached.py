@@ -144,7 +144,7 @@ def test_a_drained_server_is_the_last_choice(steps, away, chosen):
         readings = lost(readings, name)
     steps.note(detached, "run_probes", lambda *_: readings)
     steps.note(detached, "read_drained", lambda *_: {("app", "a")})
-    session = SimpleNamespace(site=SITE, layout=lambda: None)
+    session = SimpleNamespace(log=print, site=SITE, layout=lambda: None)
     assert asyncio.run(detached._choose_server(session, Fleet({}), SITE.apps[0])) == chosen
 
 

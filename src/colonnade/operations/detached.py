@@ -15,10 +15,16 @@ from colonnade.model.plan import Plan
 from colonnade.model.progress import server_lines
 from colonnade.model.site import Role, Site
 from colonnade.observe.detached import read_detached
-from colonnade.observe.run_probes import run_probes
+from colonnade.observe.run_probes import Readings, run_probes
 from colonnade.onhost.lib.unit_names import detached_unit
 from colonnade.onhost.steps.detached import Detached, Start, start_detached, stop_detached
-from colonnade.operations.deploy.run_command import PROBED, app_servers, healthy_server, in_live_generation, in_release
+from colonnade.operations.deploy.run_command import (
+    PROBED,
+    app_servers,
+    find_healthy_server,
+    in_live_generation,
+    in_release,
+)
 from colonnade.operations.session import Session
 from colonnade.remote.agent import StepFailed, ask
 from colonnade.remote.command_event import note_detail
@@ -56,9 +62,13 @@ async def start(session: Session, app: App, on: str | None, command: Sequence[st
 async def _choose_server(session: Session, fleet: Fleet, app: App) -> str:
     """Returns a healthy server. A drained server comes last, because it may be switched off soon."""
     layout, names = session.layout(), [server.name for server in session.site.servers_of(app, None)]
-    readings = await run_probes(layout, fleet, names, PROBED)
     drained = {server for _, server in await read_drained(layout, fleet)}
-    return healthy_server(app, dict(sorted(readings.items(), key=lambda item: item[0] in drained)))
+
+    async def look() -> Readings:
+        readings = await run_probes(layout, fleet, names, PROBED)
+        return dict(sorted(readings.items(), key=lambda item: item[0] in drained))
+
+    return await find_healthy_server(app, look, server_lines(session.log))
 
 
 def public_words(command: Sequence[str]) -> str:

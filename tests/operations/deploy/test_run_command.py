@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import shlex
 import subprocess
 from dataclasses import replace
@@ -14,10 +15,19 @@ from colonnade.components.shared.sandbox import SANDBOX
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.probe import Status
+from colonnade.model.progress import silent
 from colonnade.model.resources import File
 from colonnade.model.step_programs import step_command
 from colonnade.onhost.steps.run_attached import run_attached
-from colonnade.operations.deploy.run_command import FIND_PROGRAM, app_servers, exec_command, healthy_server, in_release
+from colonnade.operations.deploy import run_command
+from colonnade.operations.deploy.run_command import (
+    FIND_PROGRAM,
+    app_servers,
+    exec_command,
+    find_healthy_server,
+    healthy_server,
+    in_release,
+)
 from tests.readings import all_well, lost, spoiled
 from tests.sites import VAULT, designed, example
 
@@ -89,6 +99,24 @@ def test_the_first_server_that_is_well() -> None:
     with pytest.raises(UserError, match="no app server is healthy") as caught:
         healthy_server(site.apps[0], down)
     assert caught.value.detail == "app1: no answer in 5 s; app2: does not answer"
+
+
+def test_busy_servers_are_asked_again_for_a_while_and_broken_servers_once(monkeypatch):
+    site = example("guestbook")
+    well = {name: seen for name, seen in all_well(site).items() if name.startswith("app")}
+    late = {name: tuple(replace(r, status=Status.UNKNOWN, is_late=True) for r in seen) for name, seen in well.items()}
+    down = {name: tuple(replace(r, status=Status.DOWN) for r in seen) for name, seen in well.items()}
+
+    def chosen_after(*looks):
+        answers = iter(looks)
+        return asyncio.run(find_healthy_server(site.apps[0], lambda: asyncio.sleep(0, next(answers)), silent))
+
+    assert chosen_after(late, {**late, "app2": well["app2"]}) == "app2"
+    with pytest.raises(UserError, match="no app server is healthy"):
+        chosen_after(down, well)
+    monkeypatch.setattr(run_command, "BUSY_SECONDS", 0)
+    with pytest.raises(UserError, match="no app server is healthy"):
+        chosen_after(late, well)
 
 
 def test_names_that_are_not_there() -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import secrets
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Annotated
 
@@ -14,6 +15,7 @@ from colonnade.cli.common.app_option import selected_apps
 from colonnade.cli.common.completion import app_names, server_names
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.model.app import App
+from colonnade.model.progress import server_lines
 from colonnade.observe.run_probes import run_probes
 from colonnade.onhost.lib.unit_names import AppUnit
 from colonnade.operations.deploy.run_command import (
@@ -21,7 +23,7 @@ from colonnade.operations.deploy.run_command import (
     Invocation,
     app_servers,
     exec_command,
-    healthy_server,
+    find_healthy_server,
     in_live_generation,
 )
 from colonnade.remote.connection import Remote
@@ -52,8 +54,9 @@ async def _run(session: Session, app: App, on: str | None, command: Invocation) 
             raise fleet.failures[on]
         if on:
             return await _attended(fleet.remotes[on], app, command)
-        readings = await run_probes(session.layout(), fleet, [server.name for server in servers], PROBED)
-        return await _attended(fleet.remotes[healthy_server(app, readings)], app, command)
+        look = partial(run_probes, session.layout(), fleet, [server.name for server in servers], PROBED)
+        server = await find_healthy_server(app, look, server_lines(log))
+        return await _attended(fleet.remotes[server], app, command)
 
 
 async def _attended(remote: Remote, app: App, command: Invocation) -> int:

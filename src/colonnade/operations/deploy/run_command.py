@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import shlex
-from collections.abc import Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Mapping
 from dataclasses import dataclass
 
 from colonnade.components.app.api import release_probe_name, root, unit_properties
@@ -12,6 +12,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.app import App, Job
 from colonnade.model.container_image import ENTER
 from colonnade.model.probe import Reading, Status
+from colonnade.model.progress import Report
 from colonnade.model.site import Role, Server, Site
 from colonnade.model.step_programs import step_command
 from colonnade.onhost.lib.unit_names import is_worker
@@ -19,12 +20,15 @@ from colonnade.onhost.steps.app_settings import pinned
 from colonnade.onhost.steps.older_defaults import with_var_tmp_on_disk
 from colonnade.onhost.steps.run_attached import run_attached
 from colonnade.remote.connection import Remote
+from colonnade.remote.waiting import Wait
 
 LIVE = "current"
 # systemd-run would look the program up in root's PATH and folder, not in the app's.
 FIND_PROGRAM = ("/usr/bin/env", "-S", "PATH=${PATH}:/usr/local/sbin:/usr/sbin")
 PROBED = ("app", "disks")
 """The components whose probes look at workers."""
+BUSY_SECONDS = 60.0
+"""For how long servers are asked again whose workers do not answer in time."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,6 +100,21 @@ def healthy_server(app: App, readings: Mapping[str, tuple[Reading, ...]]) -> str
     seen_as = "; ".join(f"{name}: {_best_status(server_readings)}" for name, server_readings in readings.items())
     hint = "see colonnade status; --on SERVER uses one anyway"
     raise UserError(app.name, "no app server is healthy", hint, detail=seen_as)
+
+
+async def find_healthy_server(
+    app: App, look: Callable[[], Awaitable[Mapping[str, tuple[Reading, ...]]]], report: Report
+) -> str:
+    """Returns the `healthy_server` of a look. Looks again while a probe times out: its server may only be busy."""
+    wait = Wait(BUSY_SECONDS, 1, report)
+    while True:
+        readings = await look()
+        try:
+            return healthy_server(app, readings)
+        except UserError as error:
+            if not any(reading.is_late for own in readings.values() for reading in own):
+                raise
+            await wait.pause_or_raise(error, reason="no app server has answered in time")
 
 
 def _best_status(readings: tuple[Reading, ...]) -> str:
