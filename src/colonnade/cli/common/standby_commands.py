@@ -7,7 +7,6 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
-from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.operations.commands import May, find_command
 
 if TYPE_CHECKING:
@@ -20,8 +19,8 @@ SECONDS = 5
 async def check_role(words: Sequence[str], remotes: Mapping[str, Remote]) -> None:
     """Raises UserError if the command needs a site that serves, and these servers stand by."""
     # Here, not above: most refusals need no SSH.
-
     from colonnade.observe.standby import serving_partner, standing_by
+    from colonnade.onhost.lib.time_limit import wait_at_most
     from colonnade.remote.fleet import Fleet
 
     may, partner = find_command(words)[1], None
