@@ -11,10 +11,11 @@ from pathlib import Path
 import pytest
 
 from colonnade.cli.common.app_option import selected_apps
+from colonnade.components.app.api import release_probe_name
 from colonnade.components.shared.sandbox import SANDBOX
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
-from colonnade.model.probe import Status
+from colonnade.model.probe import Reading, Status
 from colonnade.model.progress import silent
 from colonnade.model.resources import File
 from colonnade.model.step_programs import step_command
@@ -114,6 +115,9 @@ def test_busy_servers_are_asked_again_for_a_while_and_broken_servers_once(monkey
     assert chosen_after(late, {**late, "app2": well["app2"]}) == "app2"
     with pytest.raises(UserError, match="no app server is healthy"):
         chosen_after(down, well)
+    other_app = Reading("app", release_probe_name(replace(APP, name="api")), Status.UNKNOWN, "", is_late=True)
+    with pytest.raises(UserError, match="no app server is healthy"):
+        chosen_after({**down, "app1": (*down["app1"], other_app)}, well)
     monkeypatch.setattr(run_command, "BUSY_SECONDS", 0)
     with pytest.raises(UserError, match="no app server is healthy"):
         chosen_after(late, well)

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import json
 import shlex
-from collections.abc import Awaitable, Callable, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass
 
 from colonnade.components.app.api import release_probe_name, root, unit_properties
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App, Job
 from colonnade.model.container_image import ENTER
-from colonnade.model.probe import Reading, Status
+from colonnade.model.probe import Reading, Readings, Status
 from colonnade.model.progress import Report
 from colonnade.model.site import Role, Server, Site
 from colonnade.model.step_programs import step_command
@@ -87,14 +87,13 @@ def app_servers(site: Site, name: str | None) -> tuple[Server, ...]:
     raise UserError(name, "there is no such app server", f"one of {names}", exit_code=Exit.USAGE)
 
 
-def healthy_server(app: App, readings: Mapping[str, tuple[Reading, ...]]) -> str:
+def healthy_server(app: App, readings: Readings) -> str:
     """Returns the first server whose workers of the app all answer, or that answers and is meant to have none.
 
     Raises UserError if there is no such server.
     """
-    without_workers = release_probe_name(app)
     for name, server_readings in readings.items():
-        workers = [r for r in server_readings if is_worker(app.name, r.name) or r.name == without_workers]
+        workers = _of_workers(app, server_readings)
         if workers and all(reading.status is Status.OK for reading in workers):
             return name
     seen_as = "; ".join(f"{name}: {_best_status(server_readings)}" for name, server_readings in readings.items())
@@ -102,19 +101,22 @@ def healthy_server(app: App, readings: Mapping[str, tuple[Reading, ...]]) -> str
     raise UserError(app.name, "no app server is healthy", hint, detail=seen_as)
 
 
-async def find_healthy_server(
-    app: App, look: Callable[[], Awaitable[Mapping[str, tuple[Reading, ...]]]], report: Report
-) -> str:
-    """Returns the `healthy_server` of a look. Looks again while a probe times out: its server may only be busy."""
+async def find_healthy_server(app: App, look: Callable[[], Awaitable[Readings]], report: Report) -> str:
+    """Returns the `healthy_server` of a look. Looks again while a worker is late: its server may only be busy."""
     wait = Wait(BUSY_SECONDS, 1, report)
     while True:
         readings = await look()
         try:
             return healthy_server(app, readings)
         except UserError as error:
-            if not any(reading.is_late for own in readings.values() for reading in own):
+            if not any(reading.is_late for own in readings.values() for reading in _of_workers(app, own)):
                 raise
             await wait.pause_or_raise(error, reason="no app server has answered in time")
+
+
+def _of_workers(app: App, readings: Iterable[Reading]) -> list[Reading]:
+    """Returns the readings of the app's workers, or of its release on a server that is meant to have no workers."""
+    return [r for r in readings if is_worker(app.name, r.name) or r.name == release_probe_name(app)]
 
 
 def _best_status(readings: tuple[Reading, ...]) -> str:
