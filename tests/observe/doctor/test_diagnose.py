@@ -47,6 +47,8 @@ class Servers:
         }
         """By a part of the question to Prometheus: labels and values."""
         self.monitor_answers = True
+        self.timeouts = 0
+        """For how many more questions about the capacity curl gives up."""
 
     async def ask(self, remote: Remote, step: Any, commands: Sequence[str], **limits: Any) -> list[tuple[int, str]]:
         self.asked.append(remote.server.name)
@@ -75,6 +77,9 @@ class Servers:
 
     def answer(self, url: str) -> str:
         """Of a range all values, else the last."""
+        if self.timeouts and "colonnade_capacity" in url:
+            self.timeouts -= 1
+            return ""
         series = next((own for part, own in self.series.items() if part in url), [])
         results = [{"metric": labels, "values": values if "[15d:" in url else values[-1:]} for labels, values in series]
         return json.dumps({"status": "success", "data": {"result": results}})
@@ -140,6 +145,24 @@ def test_monitors_without_numbers_are_a_finding(servers: Servers) -> None:
         (first, "disks: cannot be checked: the monitors have no metrics"),
         ("db1", "tests of backups: cannot be checked: the monitors have no metrics"),
     }
+
+
+def test_the_monitor_is_asked_after_the_commands_which_would_slow_it_down(servers):
+    diagnosed()
+    assert servers.asked[-1] == "Prometheus on mon1"
+
+
+def test_a_query_that_times_out_goes_to_the_next_monitor(servers):
+    design = designed("trio")
+    servers.timeouts = 1
+    findings = asyncio.run(diagnose(design.layout, fleet_of(design)))
+    assert not [finding for finding in findings if finding.problem.startswith("capacity")]
+    assert [name for name in servers.asked if "Prometheus" in name] == ["Prometheus on a", "Prometheus on b"]
+
+
+def test_a_query_that_times_out_everywhere_does_not_count_as_missing_metrics(servers):
+    servers.timeouts = 100
+    assert [finding.problem for finding in diagnosed()] == ["capacity: cannot be checked: no monitor answers its query"]
 
 
 def test_a_site_without_monitors_says_what_cannot_be_checked(servers: Servers) -> None:

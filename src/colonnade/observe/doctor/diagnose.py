@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Mapping, Sequence
+from functools import partial
 from time import time
 
 from colonnade.components import discover
@@ -39,7 +39,7 @@ def diagnostics_of(layout: Layout, server: Server, stands_by: bool = False) -> t
 async def diagnose(layout: Layout, fleet: Fleet) -> list[Finding]:
     """Run all diagnostics, and return their findings, the soonest first.
 
-    This takes one round trip to each server, and one to a monitor.
+    This takes one round trip to each server, and then one to a monitor.
     """
     stands_by = bool(layout.site.partner and await serving_partner(fleet))
     diagnostics = {server.name: diagnostics_of(layout, server, stands_by) for server in layout.site.servers}
@@ -48,7 +48,9 @@ async def diagnose(layout: Layout, fleet: Fleet) -> list[Finding]:
     async def run(remote: Remote) -> dict[str, Output]:
         return await run_commands(remote, [d.command for d in diagnostics[remote.server.name] if d.command])
 
-    (outputs, errors), histories = await asyncio.gather(fleet.run_on(run), read_histories(layout, fleet, queries))
+    outputs, errors = await fleet.run_on(run)
+    # Not beside the commands: on a small server, they would take the processor from Prometheus.
+    histories = await read_histories(layout, fleet, queries)
     findings = _findings(diagnostics, outputs, histories, {**fleet.failures, **errors})
     return soonest_first([*findings, without_histories(layout.site)] if histories is None else findings)
 
@@ -80,20 +82,21 @@ def _findings(
 
 
 async def read_histories(layout: Layout, fleet: Fleet, queries: Sequence[str]) -> Histories | None:
-    """Query the first monitor that answers for the last days. Returns None if no monitor answers."""
+    """Return the last days of each query, from the first monitor that answers it, or None if no monitor answers."""
+    histories: dict[str, tuple[Series, ...]] = {}
+    for monitor in layout.site.with_role(Role.MONITOR):
+        unanswered = [promql for promql in queries if promql not in histories]
+        if unanswered and monitor.name in fleet.remotes:
+            answers, _ = await fleet.run_on(partial(_ask_monitor, layout, unanswered), [monitor.name])
+            histories.update(answers.get(monitor.name, {}))
+    return histories or None
+
+
+async def _ask_monitor(layout: Layout, queries: Sequence[str], remote: Remote) -> Histories:
     # The steps of a range are at fixed hours. Until the first has passed, only the second question has an answer.
     paths = [query(text) for promql in queries for text in (f"({promql})[{SPAN}:{STEP}]", promql)]
-
-    async def run(remote: Remote) -> Histories:
-        _, output, _ = await remote.run(curl(layout, remote.server, paths))
-        return parse_histories(queries, output.decode(errors="replace"))
-
-    for monitor in layout.site.with_role(Role.MONITOR):
-        if monitor.name in fleet.remotes:
-            answers, _ = await fleet.run_on(run, [monitor.name])
-            if histories := answers.get(monitor.name):
-                return histories
-    return None
+    _, output, _ = await remote.run(curl(layout, remote.server, paths))
+    return parse_histories(queries, output.decode(errors="replace"))
 
 
 def parse_histories(queries: Sequence[str], text: str) -> dict[str, tuple[Series, ...]]:

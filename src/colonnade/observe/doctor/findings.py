@@ -25,7 +25,8 @@ def findings_of(
     series = (histories or {}).get(diagnostic.promql, ())
     history = tuple(s for s in series if s.labels.get("server", server) == server)
     if histories is not None and not history and not diagnostic.command:
-        return [unchecked(server, diagnostic.name, "the monitors have no metrics")]
+        why = "the monitors have no metrics" if diagnostic.promql in histories else "no monitor answers its query"
+        return [unchecked(server, diagnostic.name, why)]
     try:
         problems = list(diagnostic.read(Answer(now, output.text, history)))
     except (ValueError, KeyError, IndexError, TypeError, AttributeError):
