@@ -29,8 +29,11 @@ from tests.lab.waiting import until
 from tests.sites import ROOT
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
-# The three leave one of two cores to the load.
-CORES = 0.3
+# The three leave most of a core to the load.
+CORES = 0.4
+# Seconds of processor time for a page. On a slow computer idle daemons take much of the quota, and with a cheaper
+# page Patroni or HAProxy would use more than the app.
+WORK = 0.02
 SERVERS = 'all = { a = "10.0.0.11", b = "10.0.0.12", c = "10.0.0.13" }'
 
 
@@ -39,6 +42,8 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
     folder = tmp_path_factory.mktemp("capacity") / "app"
     spec = shutil.copytree(ROOT / "bench/app", folder, ignore=shutil.ignore_patterns(".*", "*.age")) / "colonnade.toml"
     spec.write_text('vip = "10.0.0.20"\n' + re.sub(r"^all = .*", SERVERS, spec.read_text(), flags=re.M))
+    pages = folder / "pages.py"
+    pages.write_text(f"{pages.read_text()}\nWORK = {WORK}\n")
     renamed(spec)
     with standing(LabSite(spec)) as site:
         site.lab("up", "--cores", str(CORES))
