@@ -17,7 +17,9 @@ import pytest
 from colonnade.cli.drill import drill_target
 from colonnade.cli.lab import spec_of
 from colonnade.components.slo.api import CAPACITY
-from colonnade.drill.capacity.run import measure_capacity
+from colonnade.drill.capacity.offer import Offer
+from colonnade.drill.capacity.ramp import Limits
+from colonnade.drill.capacity.run import _marked_as_drill, measure_capacity
 from colonnade.drill.preconditions import require_healthy_site
 from colonnade.lab import quota
 from colonnade.observe.doctor.diagnose import diagnose
@@ -63,9 +65,20 @@ def test_it_names_the_app_and_carries_less_after_a_crash(site: LabSite) -> None:
     assert site.status()["verdict"] == "serving"
 
 
+async def hold_as_drill(site, rate):
+    """Holds the rate for a whole minute of the clock, which is what doctor looks at.
+
+    A ramp is near the capacity only for seconds, and the crashed monitor can lose its samples of that time.
+    """
+    target, never_broken = drill_target(site.session), Limits(latency=5, slow=1, failed=1)
+    async with open_fleet(target.site.servers, target.site.access) as fleet, _marked_as_drill(target):
+        await Offer(target, fleet, never_broken, seed=1).step(rate, 120)
+
+
 def test_doctor_warns_of_such_a_peak_unless_it_was_the_drills(site: LabSite, monkeypatch: pytest.MonkeyPatch) -> None:
     measured = f'{CAPACITY}{{lost="1"}}'
     until(lambda: all(query(site, measured, monitor) for monitor in "abc"), "a monitor lacks the drill's rate", 60)
+    asyncio.run(hold_as_drill(site, query(site, measured, "a")[0].value))
     findings = site.run("doctor", "-e", "lab", check=False).stdout
     assert "week's peak" not in findings and "capacity: cannot be checked" not in findings
 
