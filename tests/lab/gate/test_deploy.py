@@ -34,7 +34,9 @@ def test_a_release_that_crashes_goes_back_and_nobody_notices(guestbook: LabSite)
 @pytest.mark.parametrize("lease", [60, None])
 def test_a_drain_holds_when_the_lease_of_the_drain_before_is_just_ending(guestbook, lease):
     server = guestbook.session.site.servers[0].name
-    slow_undrain = "touch /run/undraining; sleep 2; rm /run/drained"
+    # A child with much memory is slow to die, and so outlives the stop of its service.
+    child = "import time; memory = b'x' * 200_000_000; open('/run/undraining', 'w'); time.sleep(2)"
+    slow_undrain = f'python3 -c "{child}"; rm /run/drained'
     drain = Drain("app", "none", server, "touch /run/drained", slow_undrain, "true", "test -e /run/drained")
     on(guestbook, server, f"rm -f /run/undraining; {drain_script(drain, 1)}")
     ending = "timeout 20 sh -c 'until test -e /run/undraining; do sleep .1; done'"
