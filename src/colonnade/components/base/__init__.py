@@ -106,6 +106,8 @@ def journal_bytes(layout: Layout) -> int:
 def common_resources(layout: Layout) -> Iterable[Resource]:
     for name in ("chrony", "iproute2", "unattended-upgrades", "python3"):
         yield Package(name)
+    # Browsers and imported databases use older names of time zones, such as Asia/Calcutta.
+    yield Package("tzdata-legacy")
     # `systemd-run --wait` and node-exporter ask systemd over it.
     yield Package("dbus")
     # Its package would leave that to the next boot. Not a unit of the site: removing a server stops those.
