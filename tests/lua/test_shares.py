@@ -168,3 +168,10 @@ def test_no_request_fails_for_workers_that_a_reload_counts_as_healthy(proxy, wor
             requests = [pool.submit(get, proxy) for _ in range(300)]
             proxy.start()
             assert Counter(request.result() for request in requests) == {"a": 300}
+
+
+def test_the_health_gate_reaches_its_worker_while_no_worker_is_in_rotation(proxy, workers):
+    for server in "abc":
+        proxy.admin(f"set server app-web/{server}-1.http state drain")
+    gate = {GATE_HEADER: f"{gate_password(proxy.design.layout)}:b-1.http"}
+    assert [get(proxy, headers=gate) for _ in range(6)] == ["b"] * 6
