@@ -40,6 +40,7 @@ def test_a_release_arrives_with_its_layers_however_often(tmp_path: Path) -> None
     (source / "web/layers/tree-1").mkdir(parents=True)
     (source / "web/layers/tree-1/main.py").write_text("app = 1\n")
     (source / "web/layers/files-1").mkdir()
+    (source / "web/layers/files-1").chmod(0o755)
     (source / "web/layers/other").mkdir()
     (source / "web/releases/r1").mkdir(parents=True)
     (source / "web/releases/r1/app").symlink_to("../../layers/tree-1")

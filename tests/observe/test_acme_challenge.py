@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 from dataclasses import replace
 
 import dns.name
@@ -89,6 +90,9 @@ def test_a_dns_provider_whose_library_is_only_on_the_servers(monkeypatch: pytest
         ("127.0.0.1", "leads to 127.0.0.1, not"),
     ],
 )
-def test_before_the_first_apply_dns_is_looked_at(domain: str, words: str) -> None:
+def test_before_the_first_apply_dns_is_looked_at(domain: str, words: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    # No name server is asked: an address is itself, and a name has no record.
+    resolve = socket.getaddrinfo
+    monkeypatch.setattr(socket, "getaddrinfo", lambda host, port, *_: resolve(host, port, flags=socket.AI_NUMERICHOST))
     (problem,) = asyncio.run(challenge_problems(site(domain, "203.0.113.20"), VAULT, serving=False))
     assert words in problem

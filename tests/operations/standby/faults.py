@@ -6,6 +6,7 @@ site serves in the end.
 
 import re
 from contextlib import suppress
+from datetime import datetime
 
 import pytest
 
@@ -109,9 +110,9 @@ def assert_ends_well(world, site):
         was_said = "they take writes from visitors who still reach them" in said
         assert is_stranded and was_said, f"both sites have taken writes:\n{said}"
     if site is world.new:
-        lost_after = re.findall(r"Writes after \S+ 00:(\d\d):(\d\d)", said)
+        lost_after = re.findall(r"Writes after (\S+ \d\d:\d\d:\d\d)", said)
         has_all = max(server.commits for server in world.old.servers.values())
-        promised = int(lost_after[-1][0]) * 60 + int(lost_after[-1][1]) if lost_after else has_all
+        promised = datetime.fromisoformat(lost_after[-1]).timestamp() if lost_after else has_all
         assert world.promotions[-1] >= promised, said
     world.bucket_is_up = world.old.has_ssh = world.old.has_bucket = True
     if not world.old.is_on:

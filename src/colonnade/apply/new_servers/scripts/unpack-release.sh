@@ -2,6 +2,7 @@
 # Takes such an archive of RELEASE into FOLDER. The commands in RESTRICT set its permissions before it is in place.
 set -e
 cd "$FOLDER"
+umask 022
 mkdir -p layers "releases/$RELEASE"
 umask 077
 rm -rf .arriving
