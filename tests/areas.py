@@ -3,14 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from fnmatch import fnmatch
 
-from tests.results import NONE, Result
-
-BUDGET = 20
-"""Minutes that CI spends on areas after the gate, on two cores. Split an area that takes longer."""
+from tests.promises.releases import RELEASES
 
 
 @dataclass(frozen=True)
@@ -19,6 +15,8 @@ class Area:
     """Files and folders below tests/, in the order in which they run. Neighbours from one folder share its site."""
     sources: str = ""
     """Beginnings of the paths below src/colonnade/ whose change calls for it."""
+    case: str = ""
+    """Where areas share a file: the parameter of its tests that this area runs."""
 
     @property
     def paths(self) -> list[str]:
@@ -50,6 +48,12 @@ GATE = Area(
     "operations/__init__ operations/deploy/__init__ "
     "operations/opening operations/operator operations/scripts operations/selection operations/session "
     "operations/commands operations/own_addresses operations/site_state operations/status",
+)
+
+UPGRADE = Area(
+    "lab/upgrade",
+    "apply/older_sites onhost/lib/document_versions onhost/lib/manifest onhost/steps/older_apps "
+    "model/document_versions design/older_defaults onhost/steps/older_defaults",
 )
 
 AREAS = {
@@ -110,10 +114,8 @@ AREAS = {
     ),
     "copies": Area(
         _in("operations/dumps", "whole_dumps whole_follow vacuum_alerts")
-        + _in("components", "lease")
         + _in("lab/backups", "dumps old_transactions"),
-        "onhost/programs/databases/read_dump components/databases/alerts operations/dumps cli/db "
-        "onhost/programs/app/*lease",
+        "onhost/programs/databases/read_dump components/databases/alerts operations/dumps cli/db",
     ),
     "corruption": Area(
         _in("daemons", "corruption") + _in("lab/healing", "corruption"),
@@ -191,6 +193,7 @@ AREAS = {
         _in("operations/deploy", "interruptions"),
         "onhost/lib/generation onhost/steps/generation operations/deploy/rollout",
     ),
+    "leases": Area(_in("components", "lease"), "onhost/programs/app/*lease"),
     "life-apps": Area(_in("lab/life", "apps")),
     "life-data": Area(_in("operations/uploads", "mounts") + _in("lab/life", "data"), "operations/opening"),
     "life-servers": Area(_in("lab/life", "servers")),
@@ -321,11 +324,7 @@ AREAS = {
         "trial cli/trial cli/output/trial onhost/steps/trace_unit onhost/steps/trial_server lab/image",
     ),
     "tutorial": Area(_in("lab", "tutorial")),
-    "upgrade": Area(
-        "lab/upgrade",
-        "apply/older_sites onhost/lib/document_versions onhost/lib/manifest onhost/steps/older_apps "
-        "model/document_versions design/older_defaults onhost/steps/older_defaults",
-    ),
+    **{f"upgrade-{commit[:7]}": replace(UPGRADE, case=commit[:7]) for commit in RELEASES},
     "uploads": Area(
         _in("lab/trio", "uploads uploads_failures"),
         "components/uploads onhost/steps/uploads operations/uploads apply/send_program cli/uploads "
@@ -339,28 +338,3 @@ AREAS = {
         "onhost/lib/ssh_keys cli/common/recorded_commands spec/secrets/departures spec/secrets/merge",
     ),
 }
-
-
-def expected_minutes(name: str, results: Mapping[str, Result]) -> float:
-    """An area without a time, or with a longer one, counts as the whole budget: CI can still choose it, alone."""
-    minutes = results.get(name, Result()).minutes
-    return BUDGET if minutes == NONE else min(float(minutes), BUDGET)
-
-
-def choose(commits: Sequence[Collection[str]], turn: int, results: Mapping[str, Result]) -> list[str]:
-    """Returns the most touched areas that fit into the budget together. Each commit is the paths that it changed.
-
-    If no commit touches any area, the areas take turns.
-    """
-    touches = {name: [sum(map(area.covers, paths)) for paths in commits] for name, area in AREAS.items()}
-
-    def rank(name: str) -> tuple[int, int, float]:
-        """Commits count before files, or one move of many files would decide. Of equal areas the shorter is first."""
-        return -sum(map(bool, touches[name])), -sum(touches[name]), expected_minutes(name, results)
-
-    chosen, left = list[str](), float(BUDGET)
-    for name in sorted((name for name in AREAS if any(touches[name])), key=rank):
-        if expected_minutes(name, results) <= left:
-            chosen.append(name)
-            left -= expected_minutes(name, results)
-    return chosen or [list(AREAS)[turn % len(AREAS)]]

@@ -9,7 +9,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from tests.areas import AREAS, BUDGET, GATE, choose
+from tests.area_choice import BUDGET, choose, touched
+from tests.areas import AREAS, GATE, UPGRADE
+from tests.promises.releases import RELEASES
 from tests.results import Result, oldest_first, parse, render
 from tests.sites import ROOT
 
@@ -18,7 +20,7 @@ NOT_QUICK = re.compile(r"\bmark\.(lab|long)\b")
 
 def test_each_test_that_needs_machines_or_minutes_is_in_the_gate_or_in_one_area():
     files = [file for file in (ROOT / "tests").rglob("test_*.py") if NOT_QUICK.search(file.read_text())]
-    runs = {"gate": GATE, **AREAS}
+    runs = {"gate": GATE, "upgrade": UPGRADE} | {name: area for name, area in AREAS.items() if not area.case}
     paths = [str(file.relative_to(ROOT)) for file in files]
     homes = {path: [name for name, area in runs.items() if area.has(path)] for path in paths}
     assert len(homes) > len(runs)
@@ -68,6 +70,14 @@ def test_a_change_of_the_barrier_runs_the_lua_first():
     assert choose([barrier], 0, {"lua": Result(minutes="1")})[0] == "lua"
 
 
+def test_a_library_calls_for_the_areas_of_its_importers():
+    areas = set(touched(sources("onhost/lib/etcd.py")))
+    assert {"promotion", "failover", "healing"} <= areas
+    assert "tutorial" not in areas
+    assert touched(sources("onhost/lib/aws.py"))
+    assert touched(sources("onhost/lib/deleted.py")) == []
+
+
 def test_areas_take_turns_where_no_change_calls_for_one():
     assert [choose([["README.md"]], turn, {}) for turn in range(len(AREAS))] == [[name] for name in AREAS]
 
@@ -109,6 +119,27 @@ def test_ci_looks_at_what_origin_lacks_or_else_at_the_last_thirty_commits(script
     commit("tests/lab/test_dashboard.py")
     commit("README.md")
     assert sorted(script.which("HEAD")) == ["dashboard", "rules"]
+
+
+def test_a_pull_request_runs_the_gate_and_each_touched_area_the_longest_first(script):
+    minutes = {"gate": "22", "lua": "3", "dashboard": "26", "rules": "21"}
+    base = commit("tests/results.txt", render({name: Result(minutes=minutes[name]) for name in minutes}, minutes))
+    assert script.jobs(base) == ["gate"]
+    for path in ("tests/lua/proxy.py", "tests/golden/test_rules.py", "tests/lab/test_dashboard.py"):
+        commit(path)
+    assert script.jobs(base) == ["dashboard", "gate", "rules", "lua"]
+    assert set(script.jobs()) == {"gate", *AREAS}
+    with pytest.raises(SystemExit, match="no common commit"):
+        script.jobs("unfetched")
+
+
+@pytest.mark.slow
+def test_each_release_is_taken_over_in_an_area_of_its_own(script):
+    assert [area.case for area in AREAS.values() if area.case] == [commit[:7] for commit in RELEASES]
+    newest = RELEASES[-1][:7]
+    _, *words = script.lab_tests("upgrade", AREAS[f"upgrade-{newest}"])
+    listing = [sys.executable, "-m", "pytest", *words, "--collect-only", "--junitxml=", "-p", "no:cacheprovider"]
+    assert re.findall(r"<Function \w+\[(\w+)\]>", subprocess.check_output(listing, cwd=ROOT, text=True)) == [newest]
 
 
 def with_pytest(program):

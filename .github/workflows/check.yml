@@ -1,4 +1,5 @@
-# `make check` on each change, and the gate and all areas each night.
+# A push: `make check`, and the areas that need no site. A pull request: the gate and the areas that it touches, side by
+# side. Each night, and by hand: the gate and all areas.
 name: check
 
 on:
@@ -11,26 +12,41 @@ on:
 permissions:
   contents: read
 
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
 jobs:
   check:
-    if: github.event_name != 'schedule'
+    if: github.event_name == 'push' || github.event_name == 'pull_request'
     runs-on: ubuntu-latest
     container: debian:13
-    timeout-minutes: 15
+    timeout-minutes: 20
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make openssh-client
       - uses: actions/checkout@v5
       - run: make check
 
   areas:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    # A night takes more than 13 hours of runners, for which a private repository pays. Set its variable NIGHTLY to true.
+    if: github.event_name != 'schedule' || github.event.repository.visibility == 'public' || vars.NIGHTLY == 'true'
     runs-on: ubuntu-latest
     outputs:
       names: ${{ steps.list.outputs.names }}
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
       - id: list
-        run: echo "names=$(python3 scripts/test list)" >>"$GITHUB_OUTPUT"
+        env:
+          BASE: ${{ github.event.pull_request.base.sha }}
+        run: |
+          names='["generated", "rules", "lua", "leases"]'
+          if [ "$GITHUB_EVENT_NAME" != push ]; then
+            make setup
+            names=$(scripts/test list ${BASE:+"$BASE"})
+          fi
+          echo "names=$names" >>"$GITHUB_OUTPUT"
 
   lab:
     needs: areas
@@ -38,8 +54,6 @@ jobs:
       fail-fast: false
       matrix:
         area: ${{ fromJSON(needs.areas.outputs.names) }}
-        include:
-          - area: gate
     runs-on: ubuntu-latest
     container:
       image: debian:13
@@ -52,7 +66,7 @@ jobs:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v5
         with:
-          # The area `upgrade` needs the commits that .last-release names.
+          # The areas `upgrade-…` need the commits that .last-release names.
           fetch-depth: 0
       - if: matrix.area == 'gate'
         run: make test

@@ -1,0 +1,85 @@
+"""Chooses the areas that a change calls for."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from functools import cache
+
+import grimp
+
+from tests.areas import AREAS
+from tests.results import NONE, Result
+
+BUDGET = 20
+"""Minutes that .ci/run spends on areas after the gate, on two cores. Split an area that takes longer."""
+LIBRARIES = ("colonnade.onhost.lib.", "colonnade.components.shared.")
+"""A fault in these modules shows in the areas of the modules that import them."""
+
+
+@cache
+def _import_graph() -> grimp.ImportGraph:
+    return grimp.build_graph("colonnade", cache_dir=None)
+
+
+def with_importers(paths: Iterable[str]) -> set[str]:
+    """Returns the paths, and the files that import a library among them, also through other libraries."""
+    affected = set(paths)
+    unvisited = list(affected)
+    while unvisited:
+        importers = _importers_of_library(unvisited.pop())
+        unvisited += importers - affected
+        affected |= importers
+    return affected
+
+
+def _importers_of_library(path: str) -> set[str]:
+    module = path.removeprefix("src/").removesuffix(".py").replace("/", ".")
+    if not module.startswith(LIBRARIES) or module not in _import_graph().modules:
+        return set()
+    return {_path_of(importer) for importer in _import_graph().find_modules_that_directly_import(module)}
+
+
+def _path_of(module: str) -> str:
+    stem = "src/" + module.replace(".", "/")
+    return f"{stem}/__init__.py" if _import_graph().find_children(module) else f"{stem}.py"
+
+
+def touched(paths: Iterable[str]) -> list[str]:
+    """Returns every area that a change of these paths calls for."""
+    affected = with_importers(paths)
+    return [name for name, area in AREAS.items() if any(map(area.covers, affected))]
+
+
+def _last_minutes(name: str, results: Mapping[str, Result]) -> float:
+    minutes = results.get(name, Result()).minutes
+    return BUDGET if minutes == NONE else float(minutes)
+
+
+def longest_first(names: Iterable[str], results: Mapping[str, Result]) -> list[str]:
+    """Sorts runs so that a limited number of runners ends soonest."""
+    return sorted(names, key=lambda name: -_last_minutes(name, results))
+
+
+def expected_minutes(name: str, results: Mapping[str, Result]) -> float:
+    """An area without a time, or with a longer one, counts as the whole budget: CI can still choose it, alone."""
+    return min(_last_minutes(name, results), BUDGET)
+
+
+def choose(commits: Sequence[Collection[str]], turn: int, results: Mapping[str, Result]) -> list[str]:
+    """Returns the most touched areas that fit into the budget together. Each commit is the paths that it changed.
+
+    If no commit touches any area, the areas take turns.
+    """
+    affected = [with_importers(paths) for paths in commits]
+    touches = {name: [sum(map(area.covers, paths)) for paths in affected] for name, area in AREAS.items()}
+
+    def rank(name: str) -> tuple[int, int, float]:
+        """Commits count before files, or one move of many files would decide. Of equal areas the shorter is first."""
+        return -sum(map(bool, touches[name])), -sum(touches[name]), expected_minutes(name, results)
+
+    chosen, left = list[str](), float(BUDGET)
+    for name in sorted((name for name in AREAS if any(touches[name])), key=rank):
+        if expected_minutes(name, results) <= left:
+            chosen.append(name)
+            left -= expected_minutes(name, results)
+    return chosen or [list(AREAS)[turn % len(AREAS)]]
