@@ -39,6 +39,8 @@ custom_domains = "/internal/domains"
 health = "/healthz"
 static = "."
 page_cache = true
+page_cache_ignore.cookies = ["_ga*", "a.b"]
+page_cache_ignore.headers = ["X-Answer", "X-User", "X-Status", "X-Spaces", "X-Padding", "X-Wait-*", "Auth*"]
 """
 CURL = f"curl -sk --resolve {DOMAIN}:443:{ADDRESS}"
 NUMBERS = count()
@@ -129,6 +131,11 @@ def test_head_and_conditional_requests_and_http2(server, page):
         ("Cookie", "session=ada", "session=ben"),
         ("Cookie", "colonnade=a; session=ada", "session=ben; colonnade=a"),
         ("Authorization", "Bearer ada", "Bearer ben"),
+        ("Cookie", "_ga=1; session=ada", "session=ben;_ga=1"),
+        ("Cookie", "x_ga=ada", "axb=ben"),
+        ("Cookie", "ada", "_ga=1; ben"),
+        *((name, "ada", "ben") for name in ("X-API-Key", "Private-Token", "Cf-Access-Jwt-Assertion", "HX-Request")),
+        *((name, "ada", "ben") for name in ("Shop", "Accept-Key", "My-Host", "Tailscale-User-Login")),
     ],
 )
 def test_two_users_never_see_each_others_page(server, page, header, ada, ben):
@@ -141,6 +148,60 @@ def test_two_users_never_see_each_others_page(server, page, header, ada, ben):
 
 def test_the_cookie_of_sticky_is_no_login(server, page):
     assert is_cached(server, page, headers={"Cookie": "colonnade=a"})
+
+
+def test_ignored_cookies_reach_no_page_that_is_kept(server, page):
+    miss = server.ask(page, headers={"Cookie": "_ga=1; _ga_X1=2; a.b=3"})
+    assert "cookie" not in miss.echo["headers"]
+    hit = server.ask(page, headers={"Cookie": "_ga=4; colonnade=a"})
+    assert (hit.body, hit.headers["cache-status"]) == (miss.body, "colonnade; hit")
+    assert "set-cookie" not in server.ask(f"{page}?b", headers={"Cookie": "_ga=4; colonnade=a"}).headers
+    for path, method, cookie in ((page, "POST", "_ga=1"), (page, "GET", "_ga=1; id=2"), ("/docs/b", "GET", "_ga=1")):
+        assert server.ask(path, method=method, headers={"Cookie": cookie}).echo["headers"]["cookie"] == cookie
+    assert not is_cached(server, page, headers={"Cookie": "id=2", "cookie": "_ga=1"})
+
+
+def test_a_browser_behind_a_cdn_gets_hits(server, page):
+    names = "Accept Accept-Language Referer Sec-CH-UA-Mobile Sec-Fetch-Dest Priority CF-Ray CF-Connecting-IP CDN-Loop"
+    assert is_cached(server, page, headers=dict.fromkeys(names.split(), "1"))
+
+
+@pytest.mark.parametrize(
+    ("headers", "status"),
+    [
+        ({}, "fwd=miss; stored; ttl=60"),
+        ({"X-Answer": "Cache-Control: public,max-age=99999"}, "fwd=miss; stored; ttl=3600"),
+        ({"X-API-Key": "1"}, 'fwd=bypass; detail="request has header x-api-key"'),
+        ({"Cookie": "id=1"}, 'fwd=bypass; detail="request has a cookie"'),
+        ({"X-Answer": "Cache-Control: max-age=60"}, 'fwd=miss; detail="Cache-Control lacks public"'),
+        ({"X-Answer": "Cache-Control: public"}, 'fwd=miss; detail="max-age is missing or has passed"'),
+        ({"X-Answer": f"{PUBLIC}|Set-Cookie: a=1"}, 'fwd=miss; detail="response sets a cookie"'),
+        ({"X-Status": "404"}, 'fwd=miss; detail="status is not 200"'),
+    ],
+)
+def test_an_answer_says_why_it_is_no_hit(server, page, headers, status):
+    assert server.ask(page, headers=headers).headers["cache-status"] == f"colonnade; {status}"
+    assert "cache-status" not in server.ask("/api/a", headers=headers).headers
+
+
+def test_a_page_from_the_apps_own_cache_keeps_its_age_and_directives(server, page):
+    answer = "Cache-Control: s-maxage=900, public|Cache-Control: max-age=0|Age: 300"
+    miss, hit = (server.ask(page, headers={"X-Answer": answer}).headers for _ in range(2))
+    assert (miss["age"], miss["cache-status"]) == ("300", "colonnade; fwd=miss; stored; ttl=600")
+    assert (hit["cache-status"], int(hit["age"]) // 300) == ("colonnade; hit", 1)
+    assert miss["cache-control"] == hit["cache-control"] == "s-maxage=900, public, max-age=0"
+    server.ask(f"{page}?old", headers={"X-Answer": "Cache-Control: public, max-age=900|Age: 899"})
+    wait_until(server, f"{CURL} -I 'https://{DOMAIN}{page}?old' | grep -q fwd=miss")
+
+
+def test_a_line_of_the_log_is_json_with_the_host(server):
+    server.ask(r'/reports/a\x"\/]', OTHER)
+    fields = r'"host":"other.example.com","path":"/reports/a\\x\"\\/]"'
+    assert server.succeeds(f"{RECENT} | grep -F '{fields}' | python3 -m json.tool")
+
+
+def test_a_visitor_can_use_the_post_quantum_key_exchange(server):
+    assert server.succeeds(f"{CURL} --curves X25519MLKEM768 -o /dev/null https://{DOMAIN}/")
 
 
 def test_what_an_access_rule_covers_is_not_cached(server, page):
@@ -174,7 +235,10 @@ def test_a_trusted_proxy_may_name_a_user(server, page, header):
         *((f"Cache-Control: {word}, public, max-age=60", False) for word in ("private", "no-store", "No-Cache")),
         ('Cache-Control: public, max-age=60, private="X-User"', False),
         (f"{PUBLIC}|Set-Cookie: session=ada", False),
-        (f"{PUBLIC}|Age: 59", False),
+        (f"{PUBLIC}|Age: 60", False),
+        (f"{PUBLIC}|Age: 0", True),
+        (f"{PUBLIC}|CDN-Cache-Control: private", False),
+        ("Cache-Control: public, s-maxage=60, max-age=0", True),
         *((f"{PUBLIC}|Vary: {names}", False) for names in ("*", "Accept-Language", "X-Key, Origin", "Origin, Accept")),
         (f"{PUBLIC}|Vary: X-Key|Vary: Origin", False),
         ("Cache-Control: max-age=60|X-Colonnade-Page: web", False),

@@ -112,6 +112,14 @@ class Database:
     """ICU's name. Only a new database gets it."""
 
 
+@dataclass(frozen=True, slots=True)
+class Ignored:
+    """Names of the cookies and headers that keep no request from the page cache. A name may end in `*`."""
+
+    cookies: tuple[str, ...] = ()
+    headers: tuple[str, ...] = ()
+
+
 ONLY_HOST_STYLE = ("aliyuncs.com", "myqcloud.com")
 """Alibaba and Tencent refuse a request that has the bucket in its path."""
 
@@ -219,6 +227,7 @@ class App:
     """The page that visitors get during maintenance; a page of ours when None."""
     page_cache: bool = False
     """The load balancers keep the pages that it marks as public."""
+    page_cache_ignore: Ignored = field(default_factory=Ignored)
     timeout: int = 60
     """Seconds it may take to begin an answer, and between two parts of one."""
     max_body: str | None = None

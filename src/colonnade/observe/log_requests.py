@@ -70,7 +70,7 @@ def merged_request(records: Sequence[Record]) -> Request:
     return Request(
         status=statuses[0] if statuses else outermost["status"],
         method=_field("method", records),
-        host=_field("host", web),
+        host=_field("host", [*web, *balancers]),
         path=_field("path", [*web, *balancers]),
         milliseconds=outermost.get("total_ms", round(outermost.get("seconds", 0) * 1000)),
         app=_field("app", [*web, *balancers]) or _field("frontend", proxies).removeprefix("app-"),

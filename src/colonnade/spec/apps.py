@@ -11,7 +11,7 @@ from pathlib import Path
 
 from colonnade.components.app.api import REFERENCES, unknown
 from colonnade.errors import UserError
-from colonnade.model.app import App, Bucket, Cache, Database, Disk, Executable, Job, Pages, Process, Uploads
+from colonnade.model.app import App, Bucket, Cache, Database, Disk, Executable, Ignored, Job, Pages, Process, Uploads
 from colonnade.model.container_image import ContainerImage
 from colonnade.model.private_apps import private_host, private_url, url_variable
 from colonnade.spec.checks import app_hosts, app_names, images, placement, uploads
@@ -156,7 +156,7 @@ def build(apps: Mapping[str, AppTable], folder: Path, timeout: int, site: str) -
 def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) -> App:
     converted = {"path", "stored_as", "host", "health", "warm", "timeout", "env", "maintenance", "static_url"}
     placed = {"servers", "workers"}
-    tables = {"processes", "jobs", "database", "cache", "uploads", "disk", "drill"}
+    tables = {"processes", "jobs", "database", "cache", "uploads", "disk", "drill", "page_cache_ignore"}
     plain = app.model_dump(exclude=converted | tables | placed | {*images.SOURCES, *images.OF_IMAGE, *images.OF_BUILD})
     code = resolve(app.path, folder)
     return App(
@@ -184,6 +184,7 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
         disk=Disk(app.disk.path, _gigabytes(app.disk.size)) if app.disk else None,
         servers=app.servers or (),
         workers=1 if app.disk else app.workers,
+        page_cache_ignore=Ignored(**app.page_cache_ignore.model_dump()),
         drill=Pages(**app.drill.model_dump()),
         maintenance=read_text(code / app.maintenance) if app.maintenance and is_folder(code) else None,
         position=position,

@@ -20,8 +20,6 @@ NAMES = (
 )  # fmt: skip
 # HAProxy has names in lower case by the time that it applies rules.
 PATTERN = f"^(({'|'.join(FAMILIES)})|({'|'.join(NAMES)})$)"
-# Finds one of them in a list of names with commas, except those that the balancer has set itself.
-IN_LIST = f"(^|,)(?!x-forwarded-(for|proto|host)(,|$))({'|'.join(FAMILIES)}|({'|'.join(NAMES)})(,|$))"
 
 # WSGI, CGI and PHP read `_` and `.` as `-`. No proxy spells a name so, and these must not pass for the real ones.
 OWN = ("x-request-id", "x-colonnade-worker", "content-length", "content-type", "transfer-encoding")

@@ -12,6 +12,7 @@ from colonnade.model.option_values import one_or_more, shaped
 from colonnade.spec.tables.app_background import JobTable, ProcessTable, ServerNames
 from colonnade.spec.tables.app_drill import DrillTable
 from colonnade.spec.tables.app_folders import DiskEntry, UploadsEntry
+from colonnade.spec.tables.app_page_cache import IgnoredTable
 from colonnade.spec.tables.app_services import CacheTable, DatabaseTable
 from colonnade.spec.tables.values import (
     APP_NAME,
@@ -202,7 +203,10 @@ class AppTable(Table):
     page_cache: bool = Field(
         default=False,
         description="Whether the load balancers cache the pages that the app marks with `Cache-Control: public` and a "
-        "`max-age`, for visitors without a cookie or a login.",
+        "`max-age`, for requests without a cookie or a header that may be a credential.",
+    )
+    page_cache_ignore: IgnoredTable = Field(
+        default_factory=IgnoredTable, description="The cookies and headers that keep no request from the page cache."
     )
     timeout: int | None = Field(
         default=None,
