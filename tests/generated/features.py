@@ -25,6 +25,7 @@ NEEDS = {
     "APP.build_args APP.build_secrets APP.target": "APP.dockerfile",
     "APP.disk": "APP.private APP.servers",
     "APP.servers": "APP.disk",
+    "APP.concurrency APP.long_requests": "APP.limit_requests",
     "APP.static_url": "APP.static",
     "APP.drill.write": "APP.drill.body",
     "APP.uploads.bucket": "APP.uploads.access_key APP.uploads.secret_key",

@@ -230,6 +230,12 @@ class App:
     page_cache_ignore: Ignored = field(default_factory=Ignored)
     timeout: int = 60
     """Seconds it may take to begin an answer, and between two parts of one."""
+    limit_requests: bool = False
+    """Its work in flight is bounded, and ends soon after `timeout`: see docs/design/overload.md."""
+    concurrency: int | None = None
+    """Requests that a worker handles at once; components/shared/concurrency.py derives it when None."""
+    long_requests: tuple[str, ...] = ()
+    """Beginnings of the paths that `limit_requests` does not count."""
     max_body: str | None = None
     """Largest request body; as in [web] when None."""
     workers: int = 2
@@ -262,6 +268,8 @@ class App:
     servers: tuple[str, ...] = ()
     """The name of the server with its disk. Other apps have workers on each app server that is not dedicated."""
     drill: Pages = field(default_factory=Pages)
+    stated: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
+    """The keys that the spec gives a value."""
     position: int = 0
     """Ports are derived from it. In a layout it stays with the app's name: see design/ports.py."""
     renamed_to: str | None = None

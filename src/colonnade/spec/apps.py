@@ -45,6 +45,7 @@ def problems(apps: Mapping[str, AppTable], folder: Path, domain: str, *, needs_c
         yield from _folders(app, keys, folder) if has_code else ()
         yield from _variables(app, keys, urls)
         yield from _pages(app, keys)
+        yield from _limits(app, keys)
         yield from _background(app, keys)
         yield from placement.app_problems(app, keys)
     yield from app_hosts.problems(apps, domain)
@@ -124,6 +125,16 @@ def _pages(app: AppTable, keys: Keys) -> Iterator[Problem]:
         yield Problem((*keys, "drill", "body"), "is not JSON", hint)
 
 
+def _limits(app: AppTable, keys: Keys) -> Iterator[Problem]:
+    if app.limit_requests:
+        return
+    text, hint = "has no effect without limit_requests", "add limit_requests = true"
+    if app.long_requests:
+        yield Problem((*keys, "long_requests"), text, hint, at_key=True)
+    if app.concurrency and not app.wsgi:
+        yield Problem((*keys, "concurrency"), text, hint, at_key=True)
+
+
 def _background(app: AppTable, keys: Keys) -> Iterator[Problem]:
     for name, job in app.jobs.items():
         try:
@@ -187,6 +198,7 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
         page_cache_ignore=Ignored(**app.page_cache_ignore.model_dump()),
         drill=Pages(**app.drill.model_dump()),
         maintenance=read_text(code / app.maintenance) if app.maintenance and is_folder(code) else None,
+        stated=frozenset(app.model_fields_set),
         position=position,
         **plain,
     )

@@ -62,7 +62,7 @@ def release_command(app: App, command: str) -> tuple[str, ...]:
     return (RUN, SHELL, "-c", command) if app.image else ("/bin/sh", "-c", command)
 
 
-def command_line(app: App, server: Server, tls: Certificate, python: str = PYTHON) -> str:
+def command_line(app: App, server: Server, tls: Certificate, python: str = PYTHON, threads: int | None = None) -> str:
     """ExecStart of one worker; `${PORT}` comes from the worker's own environment file."""
     if app.image or app.command is not None:
         return start_command(app, app.command)
@@ -71,7 +71,8 @@ def command_line(app: App, server: Server, tls: Certificate, python: str = PYTHO
     # A part of the time in which connections are closed: event streams have the rest.
     programs = {"uvicorn": f"{RUN_UVICORN} {WEBSOCKETS * closing(app):.1f}", "gunicorn": RUN_GUNICORN}
     program = programs.get(app.server, RUN_GRANIAN)
-    return f"{python} {program} {start(interface, server.address, tls)} {_target(app.server, str(target))}"
+    options = start(interface, server.address, tls, threads or app.concurrency)
+    return f"{python} {program} {options} {_target(app.server, str(target))}"
 
 
 def _target(server: str, entry: str) -> str:
@@ -81,16 +82,17 @@ def _target(server: str, entry: str) -> str:
     return f"'{entry}'" if server == "gunicorn" else f"--factory {entry.removesuffix('()')}"
 
 
-def _granian(interface: str, address: str, tls: Certificate) -> str:
+def _granian(interface: str, address: str, tls: Certificate, threads: int | None) -> str:
+    limit = f" --blocking-threads {threads}" if threads and interface == "wsgi" else ""
     return (
         f"--interface {interface} --host {address} --port ${{PORT}} --workers 1 --no-access-log "
-        f"--ssl-certificate {tls.certificate_path} --ssl-keyfile {tls.key_path} --http 1"
+        f"--ssl-certificate {tls.certificate_path} --ssl-keyfile {tls.key_path} --http 1{limit}"
     )
 
 
-def _gunicorn(interface: str, address: str, tls: Certificate) -> str:
+def _gunicorn(interface: str, address: str, tls: Certificate, threads: int | None) -> str:
     host = url_host(address)
-    worker = "-k uvicorn_worker.UvicornWorker" if interface == "asgi" else "-k gthread --threads 8"
+    worker = "-k uvicorn_worker.UvicornWorker" if interface == "asgi" else f"-k gthread --threads {threads or 8}"
     return (
         f"{worker} --workers 1 --bind {host}:${{PORT}} --keep-alive {IDLE} "
         # The load balancers limit the size of headers and remove the names that are dangerous.
@@ -99,7 +101,7 @@ def _gunicorn(interface: str, address: str, tls: Certificate) -> str:
     )
 
 
-def _uvicorn(interface: str, address: str, tls: Certificate) -> str:
+def _uvicorn(interface: str, address: str, tls: Certificate, threads: int | None) -> str:
     return (
         f"--host {address} --port ${{PORT}} --no-access-log --timeout-keep-alive {IDLE} --proxy-headers "
         f"--forwarded-allow-ips '*' --ssl-certfile {tls.certificate_path} --ssl-keyfile {tls.key_path}"

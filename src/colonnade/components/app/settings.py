@@ -14,6 +14,7 @@ from colonnade.components.app.sandbox import APPLIED, environment_path, override
 from colonnade.components.app.unit_file import Program, templates_of, unit_file
 from colonnade.components.app.workers import environment_of, instances, port
 from colonnade.components.shared.cached_resources import cached_resources
+from colonnade.components.shared.concurrency import worker_threads
 from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App, Job, Process
@@ -40,7 +41,7 @@ def settings_files(layout: Layout, server: Server, app: App) -> Iterable[File]:
     """
     here = part_on(server, app)
     certificate = layout.certificate(f"app-{app.name}", server)
-    start = command_line(app, server, certificate)
+    start = command_line(app, server, certificate, threads=worker_threads(layout, app))
     worker = Program(f"{app.name}, worker %i", start, numbered=True)
     files = [
         *(file for file in _variables(layout, app) if isinstance(file, File)),
@@ -100,6 +101,8 @@ def fingerprints(app: App, secret: Callable[[str], str | None] | None) -> dict[s
         "workers": app.workers,
         "memory": app.memory,
         "tmp_size": app.tmp_size,
+        **({"concurrency": app.concurrency} if app.concurrency else {}),
+        **({"limit_requests": app.long_requests} if app.limit_requests else {}),
         **({"disk": app.servers} if app.disk else {}),
     }
     digests = {name: sha256(json.dumps(value).encode()).hexdigest()[:16] for name, value in values.items()}

@@ -215,6 +215,26 @@ class AppTable(Table):
         description="The seconds that the app may take to answer a request. Without the key, `timeout` in `[web]` "
         "applies.",
     )
+    limit_requests: bool = Field(
+        default=False,
+        description="Whether the app is protected from overload and from its own slow pages. Requests beyond "
+        "`concurrency` wait briefly and then get 503, one page gets at most half of `concurrency`, and the workers' "
+        "queries and idle transactions end after `timeout`.",
+    )
+    concurrency: int | None = Field(
+        default=None,
+        ge=1,
+        le=10_000,
+        examples=[8],
+        description="The number of requests that one worker handles at once. For `wsgi` it sets the worker's threads. "
+        "With `limit_requests`, the default for `wsgi` fits the app's connections and memory, and is 100 otherwise.",
+    )
+    long_requests: tuple[Annotated[str, shaped(CLOSED_PAGE, "a path below /, without a query", "/poll")], ...] = Field(
+        default=(),
+        examples=[["/socket.io/"]],
+        description="The beginnings of the paths whose requests `limit_requests` does not count, such as long polls. "
+        "With the key, a `wsgi` worker gets 500 more threads for such requests.",
+    )
     max_body: BodySize | None = Field(
         default=None,
         examples=["200M"],
