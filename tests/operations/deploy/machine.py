@@ -49,6 +49,9 @@ class Machine:
     """Workers that have passed the health gate since a command last started them."""
     exits: dict[str, str] = field(default_factory=dict)
     """The SERVICE_RESULT of each unit that keeps exiting."""
+    starts_late: bool = False
+    """A `collect` or a migration begins only after systemd was asked about it once."""
+    late: dict[str, Any] = field(default_factory=dict)
 
     @property
     def root(self) -> Path:
@@ -62,9 +65,9 @@ class Machine:
         elif command[0] == "systemd-run" and any("--unit=colonnade-end-" in word for word in command):
             self._end(command)
         elif command[0] == "systemd-run" and any("--unit=colonnade-collect-" in word for word in command):
-            self._collect(command)
+            self._queue(command, self._collect)
         elif command[0] == "systemd-run" and any("--unit=colonnade-migrate-" in word for word in command):
-            self._migrate(command)
+            self._queue(command, self._migrate)
         elif command[0] == "systemd-run":
             self._arm(dict(word.split("=", 1) for word in command if "=" in word))
         elif verb == "reset-failed":
@@ -87,6 +90,13 @@ class Machine:
             raise subprocess.TimeoutExpired(command, options["timeout"])
         return subprocess.CompletedProcess(command, code, printed)
 
+    def _queue(self, command: list[str], begin: Any) -> None:
+        if self.starts_late:
+            unit = next(word.removeprefix("--unit=") for word in command if word.startswith("--unit="))
+            self.late[unit] = lambda: begin(command)
+        else:
+            begin(command)
+
     def _arm(self, options: dict[str, str]) -> None:
         if "--on-active" in options:
             timer = f"{options['--unit']}.timer"
@@ -102,6 +112,9 @@ class Machine:
         self.checked = checked
 
     def _show(self, unit: str) -> str:
+        if unit in self.late:
+            self.late.pop(unit)()
+            return "ActiveState=inactive\nJob=1\n"
         state = self.units.get(unit, ["inactive", 0])
         # It exits again between any two looks.
         state[1] += state[0] == "activating"

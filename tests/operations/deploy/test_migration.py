@@ -178,3 +178,11 @@ def test_no_second_migration_starts_while_the_first_may_run_on_a_lost_server(ben
 def test_the_guard_cancels_only_what_waits_and_holds_others_up(waited, others_waited, blocks_replicas, is_cancelled):
     wait = {"waited": waited, "others_waited": others_waited, "blocks_replicas": blocks_replicas}
     assert holds_others_up(wait) is is_cancelled
+
+
+def test_a_unit_whose_start_is_queued_has_not_ended(bench):
+    machine = bench.world.machines["app1"]
+    machine.starts_late = True
+    bench.app = replace(bench.app, collect="touch static/collected")
+    assert bench.world.serving(bench.deploy())
+    assert (machine.collections, machine.migrations) == (1, 1)

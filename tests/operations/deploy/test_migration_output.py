@@ -18,7 +18,7 @@ def test_each_line_is_shown_once_and_an_unfinished_line_names_the_wait(tmp_path,
     def after(text, *, is_running=True):
         with log.open("a") as file:
             file.write(text)
-        monkeypatch.setattr(migrate, "active", lambda name: is_running)
+        monkeypatch.setattr(migrate, "is_at_work", lambda name: is_running)
         return output.new_lines(migrate.run_migration("web", "r", UNIT, False, 60, 0, "", output.shown))
 
     assert after("\x1b[36mRunning migrations:\x1b[0m\n  Applying 0002...") == ["Running migrations:"]
@@ -36,7 +36,7 @@ def test_a_short_migration_shows_nothing(tmp_path, monkeypatch):
     states = iter([True, True, False])
     monkeypatch.setattr(migrate, "root_of", lambda app: str(tmp_path))
     monkeypatch.setattr(migrate, "OUTPUT_EVERY", 3600)
-    monkeypatch.setattr(migrate, "active", lambda name: next(states))
+    monkeypatch.setattr(migrate, "is_at_work", lambda name: next(states))
     monkeypatch.setattr(migrate, "operator_is_gone", lambda: False)
     monkeypatch.setattr(migrate, "outcome", lambda *_: {"running": False, "reports": []})
     assert MigrationOutput().new_lines(migrate.run_migration("web", "r", UNIT, False, 60, 0, "", 0)) == []

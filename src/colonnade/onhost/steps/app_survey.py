@@ -20,11 +20,10 @@ from colonnade.onhost.steps.app_settings import (
     is_older,
     live_name,
 )
-from colonnade.onhost.steps.app_units import Generation, at_work
+from colonnade.onhost.steps.app_units import Generation, at_work, is_at_work
 from colonnade.onhost.steps.candidates import read_candidate
 from colonnade.onhost.steps.older_defaults import exits_path, failed_exits
 from colonnade.onhost.steps.release_state import (
-    active,
     described,
     history,
     kept,
@@ -100,7 +99,7 @@ def survey(app: str, generations: Sequence[Sequence[str]], processes: Sequence[s
         "applied": describe_settings(app, applied_name(app), app_settings.APPLIED),
         "intent": loaded(f"{root}/deploy.json"),
         "history": history(root),
-        "migrating": active(migration_unit(app)),
+        "migrating": is_at_work(migration_unit(app)),
         "python": release_state.PYTHON,
         "machine": release_state.MACHINE,
     }

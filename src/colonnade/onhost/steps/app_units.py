@@ -74,6 +74,10 @@ def at_work(units: Collection[str]) -> list[str]:
     return [unit for unit, own in shown if own.get("ActiveState") not in ("inactive", "failed") or own.get("Job")]
 
 
+def is_at_work(unit: str) -> bool:
+    return bool(at_work([unit]))
+
+
 def remove_ended(units: Collection[str]) -> None:
     """Removes the files of those units that have ended. Without its file, a unit would lose its time to stop."""
     if ended := sorted(set(units) - set(at_work(units))):

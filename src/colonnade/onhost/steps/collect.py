@@ -18,8 +18,9 @@ from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.opened_files import OpenedFiles
 from colonnade.onhost.lib.unit_names import collection_unit
+from colonnade.onhost.steps.app_units import is_at_work
 from colonnade.onhost.steps.layers import is_inside
-from colonnade.onhost.steps.release_state import active, root_of, text
+from colonnade.onhost.steps.release_state import root_of, text
 from colonnade.onhost.steps.transient import property_flags
 from colonnade.onhost.steps.waiting import operator_is_gone
 
@@ -115,7 +116,7 @@ def begin(name: str, folder: str, source: str, unit: CollectUnit, limit: int) ->
 
 def wait(unit: str, folder: str, source: str, most: float, opened: OpenedFiles) -> None:
     measured = time.monotonic()
-    while active(unit):
+    while is_at_work(unit):
         opened.read()
         if operator_is_gone():
             run(["systemctl", "stop", "--no-block", unit])

@@ -20,8 +20,9 @@ from colonnade.onhost.lib.files import flush, remove
 from colonnade.onhost.lib.systemd import shown_by_systemd
 from colonnade.onhost.lib.unit_names import migration_unit
 from colonnade.onhost.steps.app_settings import choose_settings, index_of, is_older, pinned
+from colonnade.onhost.steps.app_units import is_at_work
 from colonnade.onhost.steps.older_defaults import with_var_tmp_on_disk
-from colonnade.onhost.steps.release_state import IRREVERSIBLE, active, root_of, said_irreversible, text
+from colonnade.onhost.steps.release_state import IRREVERSIBLE, root_of, said_irreversible, text
 from colonnade.onhost.steps.transient import property_flags
 from colonnade.onhost.steps.waiting import operator_is_gone
 
@@ -31,7 +32,7 @@ OUTPUT_EVERY, MOST_OUTPUT = 2.0, 4000
 # While the unit $1 runs, a log $2 of more than 64 MB loses all but its last MB and its word on a way back.
 # It runs in a unit of its own, which outlives the agent, and the agent brings no files besides its modules.
 SHORTEN = f"""
-while sleep 1; [ "$(systemctl show -P ActiveState "$1")" = activating ]; do
+while sleep 1; [ -n "$(systemctl show -P Job "$1")" ]; do
     [ "$(stat -c %s "$2")" -gt {64 << 20} ] || continue
     kept=$(grep -am 1 '^{IRREVERSIBLE}' "$2"; tail -c 1M "$2")
     printf '%s\\n' "$kept" >"$2"
@@ -81,7 +82,7 @@ def run_migration(
 ) -> MigrationState:
     """Starts the migration if asked to. Waits for its end, more than `seen` reports, or more than `shown` bytes."""
     name, folder = migration_unit(app), f"{root_of(app)}/releases/{release}"
-    if not active(name) and start and not os.path.exists(f"{folder}/migrated"):
+    if not is_at_work(name) and start and not os.path.exists(f"{folder}/migrated"):
         if not is_older(app):
             chosen = choose_settings(app, release, settings)
             unit = {**unit, "properties": [pinned(app, line, release, chosen) for line in unit["properties"]]}
@@ -89,7 +90,7 @@ def run_migration(
                 unit["properties"] = with_var_tmp_on_disk(unit["properties"])
         begin(name, folder, unit, limit)
     log, waited = f"{folder}/migrate.log", 0.0
-    while active(name):
+    while is_at_work(name):
         if shown is not None and waited >= OUTPUT_EVERY and (output := new_output(log, shown))["text"]:
             return {"running": True, "reports": reports(unit), "output": output}
         if len(events := reports(unit)) > seen:
@@ -124,7 +125,7 @@ def begin(name: str, folder: str, unit: MigrateUnit, limit: int) -> None:
         *unit["properties"],
         f"TimeoutStartSec={limit}",
         f"Wants={unit['guard']}",
-        # Waits until the guard listens. With After= the unit would count as inactive meanwhile.
+        # Waits until the guard listens.
         f"ExecStartPre=+/usr/bin/systemctl start {unit['guard']}",
         # The old release's workers serve here meanwhile.
         "Nice=10",

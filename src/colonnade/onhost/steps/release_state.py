@@ -9,7 +9,6 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from colonnade.onhost.lib.answers import Document, Failed
-from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import exclusive, flush, remove, rename, text_or_empty
 
 ROOT = "/srv/colonnade"
@@ -86,10 +85,6 @@ def loaded(path: str) -> Document | None:
 
 def text(path: str) -> str:
     return text_or_empty(path).strip()
-
-
-def active(unit: str) -> bool:
-    return run(["systemctl", "is-active", unit]).stdout.strip() in ("active", "activating", "deactivating")
 
 
 def history(root: str) -> list[Document]:
