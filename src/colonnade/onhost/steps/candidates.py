@@ -7,13 +7,13 @@ The file `candidate-SLOT` in the app's folder names the command that has started
 from __future__ import annotations
 
 import os
-import time
 from typing import NamedTuple
 
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import remove, rename, write_atomically
 from colonnade.onhost.lib.generation_phases import Phase
+from colonnade.onhost.lib.lease_timers import start_timer
 from colonnade.onhost.lib.own_program import own_program
 from colonnade.onhost.steps.release_state import discard, root_of, text
 
@@ -82,10 +82,5 @@ def renew_lease(app: str) -> None:
     unit = f"{LEASE_PREFIX}{app}"
     # The service too: the timer may have started it, and it waits for the lock that the caller holds.
     run(["systemctl", "stop", f"{unit}.timer", f"{unit}.service"])
-    # A reload of systemd begins the first time anew, and a clock that is set back delays the second.
-    times = (f"--on-active={LEASE_SECONDS}s", f"--on-calendar=@{time.time() + LEASE_SECONDS:.0f}")
-    timer = (*times, "--timer-property=AccuracySec=1s")
     again = ("--property=Restart=on-failure", "--property=RestartSec=5s")
-    done = run(["systemd-run", "--quiet", "--collect", f"--unit={unit}", *timer, *again, "/bin/sh", lease_of(app)])
-    if done.returncode:
-        raise Failed("the lease of the new generation could not be started", done.stdout)
+    start_timer(unit, LEASE_SECONDS, *again, "/bin/sh", lease_of(app))

@@ -4,15 +4,13 @@ from __future__ import annotations
 
 import os
 import re
-import subprocess
-import time
 
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.files import exclusive, text_or_empty, write_atomically
 from colonnade.onhost.lib.haproxy import ask_haproxy
+from colonnade.onhost.lib.lease_timers import start_timer, timer_command
 
 LOCK_SECONDS = 120
-TRIES = 25
 # Such a server gets no traffic: it is new in the design, or was removed.
 UNKNOWN = ("No such server.", "No such backend.")
 
@@ -27,19 +25,12 @@ def arm_lease(file: str, seconds: str, at_boot: str, undrain: str) -> None:
     A boot runs the file without an argument. If `at_boot` is `renew`, that starts the timer again.
     """
     folder, unit = os.path.split(file)
-    timer = ["systemd-run", "--quiet", "--collect", f"--unit={unit}", f"--on-active={seconds}s"]
-    timer += ["--timer-property=AccuracySec=1s", "/bin/sh", file, "ended"]
+    script = ("/bin/sh", file, "ended")
+    timer = timer_command(unit, int(seconds), *script)
     renew = f"[ $# = 1 ] || exec {' '.join(timer)}\n" if at_boot == "renew" else ""
     os.makedirs(folder, exist_ok=True)
     write_atomically(file, f"{renew}{{ {undrain}\n}} && rm -f {file}\n")
-    for _ in range(TRIES):
-        if b"already loaded" not in (done := subprocess.run(timer, capture_output=True)).stderr:
-            break
-        # With control groups of version 1, a service that was stopped before its children ended keeps its name.
-        time.sleep(0.2)
-        subprocess.run(["systemctl", "stop", f"{unit}.service"], capture_output=True)
-    if done.returncode:
-        raise Failed(f"the timer {unit} does not start: {done.stderr.decode().strip()}")
+    start_timer(unit, int(seconds), *script)
 
 
 def set_servers(file: str, pattern: str, states: str, config: str, backend: str, socket: str, commands: str) -> None:

@@ -1,0 +1,30 @@
+"""Starts the timer that ends a lease, of a drain or of a candidate. Each drain sends this module: keep it small."""
+
+from __future__ import annotations
+
+import time
+
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import run
+
+TRIES = 25
+
+
+def timer_command(unit: str, seconds: int, *words: str) -> list[str]:
+    """Returns the command that starts the timer. `words` are further options, and then what the timer runs."""
+    timer = (f"--on-active={seconds}s", "--timer-property=AccuracySec=1s")
+    return ["systemd-run", "--quiet", "--collect", f"--unit={unit}", *timer, *words]
+
+
+def start_timer(unit: str, seconds: int, *words: str) -> None:
+    """Starts the timer in place of an earlier timer of this name, which the caller has stopped."""
+    for _ in range(TRIES):
+        # A reload of systemd begins --on-active anew, and a clock that is set back delays --on-calendar.
+        done = run(timer_command(unit, seconds, f"--on-calendar=@{time.time() + seconds:.0f}", *words))
+        if "already loaded" not in done.stdout:
+            break
+        # With control groups of version 1, a service that was stopped before its children ended keeps its name.
+        time.sleep(0.2)
+        run(["systemctl", "stop", f"{unit}.service"])
+    if done.returncode:
+        raise Failed(f"the timer {unit} does not start: {done.stdout.strip()}")
