@@ -168,7 +168,7 @@ AREAS = {
         "operations/deploy/process_gate onhost/steps/app_ onhost/steps/background onhost/steps/generations "
         "onhost/steps/in_use onhost/steps/pausing "
         "components/app/alerts components/app/background components/app/bounds components/app/job_metrics "
-        "components/app/settings",
+        "components/app/settings operations/deploy/watch_ onhost/steps/visitor_answers",
     ),
     "healing": Area(
         _in("lab/healing", "replicas copies archive"),
@@ -187,7 +187,7 @@ AREAS = {
     "interruptions": Area(
         _in("lab/generations", "interruptions"),
         "onhost/steps/candidates onhost/lib/own_program onhost/steps/unfinished observe/unfinished_changes "
-        "operations/deploy/leases",
+        "operations/deploy/leases onhost/lib/lease_timers",
     ),
     "interruptions-model": Area(
         _in("operations/deploy", "interruptions"),

@@ -38,6 +38,8 @@ class Checks:
     judge_pages: bool = False
     """Pages of `warm` that answer with an error fail the generation."""
     judge_processes: bool = False
+    watch: float = 0
+    """Seconds for which its workers then serve beside the old workers, and must not fail more often."""
 
     @property
     def of_way_back(self) -> Checks:
@@ -99,7 +101,7 @@ def turns(app: App, states: Sequence[ServerAppState], goal: Goal, checks: Checks
         untried -= processes
         if result:
             settles = checks.judge_processes and bool(processes or goal.process)
-            result.append(Turn(server, replace(checks, canary=0), settles))
+            result.append(Turn(server, replace(checks, canary=0, watch=0), settles))
         else:
             following = servers[1] if checks.canary and servers[1:] else None
             result.append(Turn(server, checks, checks.judge_processes, following))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, field
 
 from colonnade.errors import UserError
@@ -20,6 +20,7 @@ from colonnade.operations.deploy.leases import Leases
 from colonnade.operations.deploy.process_gate import RESTARTS, ProcessFailed, ProcessGate, ProcessWatch
 from colonnade.operations.deploy.rollout import Checks, Goal, Switch, Turn
 from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.watch_visitors import VisitorWatch
 from colonnade.remote.waiting import Waiting, wait_for_all, waiting_for
 
 # Seconds for which retired workers stay drained after the time that they have to end.
@@ -42,6 +43,8 @@ class ServerUpdates:
     processes: dict[Server, ProcessGate] = field(default_factory=dict)
     without_operator_drain: set[tuple[Server, int]] = field(default_factory=set)
     """Slots that no operator has drained anywhere. While this command has the site's lock, none can."""
+    watched: dict[Server, tuple[Drain, ...]] = field(default_factory=dict)
+    """The drains of a candidate that serves beside the old workers."""
     began: float = field(default_factory=time.time)
 
     async def forward(self, turn: Turn, serving: int) -> None:
@@ -66,6 +69,10 @@ class ServerUpdates:
     async def withdraw(self, server: Server) -> None:
         """Ends the server's candidate, if it has one, and gives the visitors back to the generation that serves."""
         await self.leases.stop_renewing(server)
+        if drains := self.watched.pop(server, ()):
+            # The candidate has to end also if a web server is lost.
+            with suppress(UserError):
+                await self.servers.hold_back(drains)
         await self.servers.withdraw(server)
         self.leases.held.pop(server, None)
         state = await self._survey(server)
@@ -94,6 +101,8 @@ class ServerUpdates:
             since = await self._start(switch, waiting)
             async with self._explained(switch.server, switch.generation, since):
                 await self._check(switch, turn, waiting)
+                if turn.checks.watch and switch.is_candidate:
+                    await self._watch_visitors(switch, turn.checks.watch, waiting)
             await self._take_over(switch, waiting)
             await self._retire(switch)
 
@@ -121,6 +130,23 @@ class ServerUpdates:
             work.append(self._start_early(turn.next))
         # All run to their end, so that a way back knows of both servers.
         await wait_for_all(work)
+
+    async def _watch_visitors(self, switch: Switch, seconds: float, waiting: Waiting) -> None:
+        """Raises Unhealthy if the generation fails visitors clearly more often than the old workers beside it."""
+        server, watch = switch.server, VisitorWatch(self.servers, self.log, seconds)
+        if not (drains := self.leases.held[server].drains):
+            watch.report_unjudged(f"{server.name} is drained, or cannot run two releases side by side")
+            return
+
+        async def let_in() -> None:
+            self.watched[server] = drains
+            await self.servers.undrain(await self.leases.stop_holding(server))
+
+        waiting.what = "visitors to try the new workers"
+        new_workers = self.gate.names(server, self.servers.slots[switch.slot])
+        predecessors = self.gate.names(server, self.servers.slots[1 - switch.slot])
+        await watch.run(new_workers, predecessors, let_in)
+        self.watched.pop(server, None)
 
     async def _take_over(self, switch: Switch, waiting: Waiting) -> None:
         """Moves the server's visitors to the generation that has passed its checks."""

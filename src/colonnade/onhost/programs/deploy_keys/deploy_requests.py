@@ -45,6 +45,7 @@ from colonnade.onhost.steps import (
     migrate,
     receive_layers,
     release,
+    visitor_answers,
 )
 
 # Seconds and bytes that a `collect` may ask for.
@@ -124,6 +125,8 @@ def workers_call(app: str, granted: ReleaseGrant, request: Document) -> partial[
             units = granted_workers(granted, "units", request)["units"]
             age = None if request.get("age") is None else number(request["age"], 1e10)
             return partial(app_survey.read_logs, app, units, number(request["since"], 1e10), age)
+        case "answers":
+            return partial(visitor_answers.count_answers, app, number(request["since"], 1e10))
         case "begin":
             names = granted_workers(granted, "names", request)["names"]
             return partial(generations.start_workers, app, release_or_none(request["release"]), names, "", command)
