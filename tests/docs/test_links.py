@@ -3,9 +3,14 @@
 import re
 from functools import cache
 
-from tests.docs.pages import BLOCK, PAGES, ROOT, name, prose, table_rows
+from tests.docs.pages import BLOCK, PAGES, POINTERS, ROOT, name, prose, table_rows
 
 LINK = re.compile(r"\]\(([^)\s]+)\)")
+PRINTED_BY_RELEASES = """
+certificates.md costs.md custom-domains.md data.md#pull-the-database-to-your-laptop delete-a-site.md disasters.md
+domains.md#change-the-domain drills.md lab.md#buckets monitoring.md read-only-sql.md scale.md try.md
+rename-or-remove-an-app.md#remove-an-app standby.md#try-it-in-the-lab
+"""
 
 
 @cache
@@ -55,12 +60,18 @@ def test_the_index_lists_every_page():
     pages = {
         page for page in PAGES if page.is_relative_to(index.parent) and page.parent.name not in ("runbooks", "design")
     }
-    assert [name(page) for page in pages - listed - {index}] == []
+    assert [name(page) for page in pages - listed - POINTERS - {index}] == []
 
 
 def test_every_page_is_linked():
     linked = {target for page in PAGES for target, _ in links(page).values() if target != page}
-    assert [name(page) for page in PAGES if page.is_relative_to(ROOT / "docs") and page not in linked] == []
+    assert [name(page) for page in PAGES if page.is_relative_to(ROOT / "docs") and page not in linked | POINTERS] == []
+
+
+def test_links_that_released_versions_print_lead_somewhere(tmp_path):
+    page = tmp_path / "printed.md"
+    page.write_text(" ".join(f"[page]({ROOT}/docs/{link})" for link in PRINTED_BY_RELEASES.split()))
+    assert broken_links(page) == []
 
 
 def test_pages_that_the_source_names_exist():

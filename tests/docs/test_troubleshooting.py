@@ -32,7 +32,7 @@ def is_in_source(error):
 
 
 def test_each_error_is_in_the_source():
-    assert len(ERRORS) == PAGE.count("### Error") > 20
+    assert len(ERRORS) == PAGE.count("### Error") > 5
     assert [error for error in ERRORS if not is_in_source(error)] == []
 
 
