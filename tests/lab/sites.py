@@ -18,8 +18,9 @@ from typing import Any
 
 from colonnade.cli.common.session import Session, open_session
 from colonnade.cli.lab import spec_of
-from colonnade.observe.status_json import as_document, dashboard_url
-from colonnade.operations.status import read_site_status
+from colonnade.cli.output.status_report import report_document
+from colonnade.observe.status_json import dashboard_url
+from colonnade.operations.status_report import read_status_report
 from colonnade.spec.environments import LAB
 from colonnade.spec.lab_network import LabNetwork, lab_network
 from tests.lab.connections import Connections, complete
@@ -76,7 +77,8 @@ class LabSite:
 
     async def _status(self, session: Session) -> dict[str, Any]:
         fleet = await self.connections.fleet(session.site.servers, session.site.access)
-        return json.loads(json.dumps(as_document(session.site, await read_site_status(session, fleet), str(self.ca))))
+        report = await read_status_report(session, fleet)
+        return json.loads(json.dumps(report_document(session.site, report, str(self.ca))))
 
     def await_verdict(self, verdict: str = "serving", within: float = PATIENCE) -> dict[str, Any]:
         """Looks until the site says so; fails with its reasons."""

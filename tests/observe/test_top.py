@@ -8,26 +8,38 @@ from types import SimpleNamespace
 
 from colonnade.cli.output.top import as_lines, fitted
 from colonnade.errors import UserError
-from colonnade.observe.top import PathSums, Top, merged_paths
+from colonnade.observe.top import ClientSums, PathSums, Top, costliest_clients, merged_paths
 from colonnade.onhost.programs.statements.statements import HOUR, WEEK, costliest, obsolete
-from colonnade.onhost.steps.sum_paths import MOST_PATHS, sum_up
+from colonnade.onhost.steps.sum_paths import MOST_PATHS, parse_lines, sum_up
 from colonnade.operations import top as operation
 from colonnade.remote.fleet import Fleet
 from tests.sites import designed, example
 
 
-def line(path, seconds=0.1, status=200):
-    return json.dumps({"method": "GET", "path": path, "status": status, "seconds": seconds})
+def line(path, seconds=0.1, status=200, client="192.0.2.1", **more):
+    return json.dumps({"method": "GET", "path": path, "status": status, "seconds": seconds, "client": client, **more})
+
+
+def sum_paths(lines):
+    return sum_up(parse_lines(lines))["paths"]
+
+
+def test_a_crawler_with_many_addresses_is_the_first_user_agent():
+    crawler = [line("/search", 2, client=f"198.51.100.{number}", agent="ExampleBot") for number in range(3)]
+    without_agent = line("/", 1)
+    sums = sum_up(parse_lines([*[line("/", 1, agent="")] * 4, *crawler, without_agent]))
+    assert costliest_clients([sums["agents"]]) == (ClientSums("ExampleBot", 3, 0, 6), ClientSums("(none)", 4, 0, 4))
+    assert costliest_clients([sums["clients"]] * 2)[0] == ClientSums("192.0.2.1", 10, 0, 10)
 
 
 def test_paths_that_differ_in_an_identifier_are_one_on_all_servers():
-    first = sum_up([line("/orders/17/v2"), line("/socket", 900, 101), "{cut"])
-    second = sum_up([line("/orders/0b9f6c1e-7c1d-4b58-9d57-0f6a4f1f2a3b/v2", 2, 503)])
+    first = sum_paths([line("/orders/17/v2"), line("/socket", 900, 101), "{cut"])
+    second = sum_paths([line("/orders/0b9f6c1e-7c1d-4b58-9d57-0f6a4f1f2a3b/v2", 2, 503)])
     assert merged_paths([first, second]) == [PathSums("GET /orders/:id/v2", 2, 1, 2.1, 2)]
 
 
 def test_a_scanner_fills_no_memory():
-    paths = sum_up(line(f"/x{number}") for number in range(MOST_PATHS + 7))
+    paths = sum_paths(line(f"/x{number}") for number in range(MOST_PATHS + 7))
     assert (len(paths), paths["(others)"][0]) == (MOST_PATHS + 1, 7)
 
 
@@ -68,8 +80,9 @@ def test_the_next_monitor_is_asked_only_if_one_fails(monkeypatch):
             raise UserError("a", "Prometheus does not answer")
         return {"apps": {}}
 
-    for name, stand_in in (("ask", nothing), ("_queries", nothing), ("_lock_waits", nothing), ("_load", load)):
-        monkeypatch.setattr(operation, name, stand_in)
+    for name in ("ask", "_queries", "_lock_waits", "read_connections"):
+        monkeypatch.setattr(operation, name, nothing)
+    monkeypatch.setattr(operation, "_load", load)
     fleet = Fleet({server.name: SimpleNamespace(server=server) for server in layout.site.servers})
     top = asyncio.run(operation.read_top(layout, fleet, 0))
     assert (asked, top.load) == (["a", "b"], {"apps": {}})

@@ -32,6 +32,9 @@ DATACLASSES = {
         "frequent_paths": ("top", "PathSums"),
         "queries": ("top", "QuerySums"),
         "locks": ("top", "LockWait"),
+        "connections": ("observe.connections", "Usage"),
+        "clients": ("top", "ClientSums"),
+        "agents": ("top", "ClientSums"),
     },
     "trace": {"": ("trace", "Trace")},
 }

@@ -36,7 +36,7 @@ def top(
     since: SinceOption = None,
     output: OutputOption = "text",
 ) -> None:
-    """Show what is slow. Paths, queries, waits for locks and the load of servers, live in a terminal."""
+    """Show what is slow. Paths, clients, queries, locks, connections and the load of servers, live in a terminal."""
     begin = parse_time("--since", since, datetime.now()).timestamp() if since else None
     session = open_session(file, environment)
     if begin is None and output == "text" and sys.stdout.isatty():

@@ -16,7 +16,7 @@ UNSET = ("", "-", "<NOSRV>")
 # HAProxy's name for the server of a request that its cache has answered.
 CACHE = "<CACHE>"
 ORDINARY_STATES = ("", "--", "LR")
-LABELS = "ms app= client= worker= cache=hit state= retries= cause= id="
+LABELS = "ms app= client= worker= cache=hit state= retries= cause= agent= id="
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,10 +38,11 @@ class Request:
     retries: str
     cause: str
     id: str
+    agent: str = ""
 
     def __str__(self) -> str:
         words = [str(self.status), self.method, self.host + self.path, f"{self.milliseconds} ms"]
-        for name in ("app", "client", "worker", "cache", "state", "retries", "cause", "id"):
+        for name in ("app", "client", "worker", "cache", "state", "retries", "cause", "agent", "id"):
             if value := getattr(self, name):
                 words.append(f'{name}="{value}"' if " " in value else f"{name}={value}")
         return " ".join(filter(None, words))
@@ -81,6 +82,7 @@ def merged_request(records: Sequence[Record]) -> Request:
         retries=_field("retries", [record for record in records if record.get("retries") != "0"]),
         cause=_field("cause", records),
         id=_field("id", records),
+        agent=_field("agent", web),
     )
 
 

@@ -4,13 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from colonnade.components.shared.disks import FULLEST_PERCENT
 from colonnade.components.shared.generations import active
 from colonnade.model.rules import SCRAPE_SECONDS
 from colonnade.observe.prometheus import Sample
 from colonnade.onhost.lib.unit_names import ANY_WORKER, AppUnit
+
+if TYPE_CHECKING:
+    from colonnade.observe.connections import Connection
 
 ROWS = 10
 # Seconds, for three scrapes: a rate needs two. The gauges with peaks are scraped twice as often.
@@ -30,6 +33,15 @@ class PathSums:
     @property
     def mean(self) -> float:
         return self.seconds / self.requests
+
+
+@dataclass(frozen=True, slots=True)
+class ClientSums:
+    name: str
+    """An address or a user agent."""
+    requests: int
+    errors: int
+    seconds: float
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,6 +81,9 @@ class Top:
     """What is missing, and why."""
     is_whole: bool = True
     """False for what Prometheus alone knows: no paths, queries or locks."""
+    connections: tuple[Connection, ...] = ()
+    clients: tuple[ClientSums, ...] = ()
+    agents: tuple[ClientSums, ...] = ()
 
 
 def merged_paths(answers: Iterable[Mapping[str, Sequence[Any]]]) -> list[PathSums]:
@@ -81,6 +96,11 @@ def merged_paths(answers: Iterable[Mapping[str, Sequence[Any]]]) -> list[PathSum
         PathSums(path, sum(requests), sum(errors), round(sum(seconds), 3), max(slowest))
         for path, (requests, errors, seconds, slowest) in columns.items()
     ]
+
+
+def costliest_clients(answers: Iterable[Mapping[str, Sequence[Any]]]) -> tuple[ClientSums, ...]:
+    costliest = sorted(merged_paths(answers), key=lambda sums: sums.seconds, reverse=True)[:ROWS]
+    return tuple(ClientSums(sums.path, sums.requests, sums.errors, sums.seconds) for sums in costliest)
 
 
 def costliest_queries(answers: Mapping[str, Mapping[str, Any]]) -> tuple[QuerySums, ...]:

@@ -17,12 +17,14 @@ from colonnade.model.layout import Layout
 from colonnade.model.scripts import sql_script
 from colonnade.model.site import Role
 from colonnade.observe import prometheus
+from colonnade.observe.connections import TIMEOUT, read_connections
 from colonnade.observe.heartbeat import LiveServer, live_fleet
 from colonnade.observe.top import (
     LIVE_SECONDS,
     ROWS,
     LockWait,
     Top,
+    costliest_clients,
     costliest_queries,
     load_queries,
     load_tables,
@@ -33,8 +35,6 @@ from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet, open_fleet
 
-# A frozen PostgreSQL must not freeze the view.
-TIMEOUT = "timeout 10"
 POLL = 0.1
 
 
@@ -80,13 +80,14 @@ async def read_top(layout: Layout, fleet: Fleet, since: float) -> Top:
         return {}
 
     reader = (ACCESS_LOG.reader, ACCESS_LOG.path, f"--since=@{since}")
-    logs, queries, locks, load = await asyncio.gather(
+    logs, queries, locks, connections, load = await asyncio.gather(
         ask_all(Role.WEB, lambda remote: ask(remote, sum_access_log, reader=reader)),
         ask_all(Role.DB, lambda remote: _queries(remote, since)),
         ask_all(Role.DB, _lock_waits),
+        ask_all(Role.DB, read_connections),
         ask_one_monitor(),
     )
-    paths = merged_paths(logs.values())
+    paths = merged_paths(log["paths"] for log in logs.values())
     return Top(
         since,
         tuple(sorted(paths, key=lambda path: path.mean, reverse=True)[:ROWS]),
@@ -95,6 +96,9 @@ async def read_top(layout: Layout, fleet: Fleet, since: float) -> Top:
         tuple(wait for waits in locks.values() for wait in waits),
         load,
         tuple(unseen),
+        connections=tuple(connection for answer in connections.values() for connection in answer),
+        clients=costliest_clients(log["clients"] for log in logs.values()),
+        agents=costliest_clients(log["agents"] for log in logs.values()),
     )
 
 

@@ -31,11 +31,12 @@ SIGNS = {Status.OK: "✓", Status.DEGRADED: "!", Status.DOWN: "✗", Status.UNKN
 MOST_DOMAINS = 10
 
 
-def as_text(site: Site, status: SiteStatus) -> str:
+def as_text(site: Site, status: SiteStatus, below_addresses: Iterable[str] = ()) -> str:
     warnings = () if status.stands_by_for else (one_server_warning(site), *disk_warnings(site))
     remarks = filter(None, (*status.reasons, *warnings))
     lines = [f"{site.name} is {status.verdict}", *(f"  {remark}" for remark in remarks), ""]
     lines += [_address(site, status, address) for address in site.addresses]
+    lines += below_addresses
     lines += ["", *_tiers(status), "", *_servers(site, status), "", *_footer(status)]
     return "\n".join(lines).rstrip()
 

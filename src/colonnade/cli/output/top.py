@@ -7,11 +7,15 @@ from dataclasses import asdict
 from datetime import datetime
 from typing import Any
 
+from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.output.logs import visible
+from colonnade.model.plurals import first_few
 from colonnade.model.site import Site
-from colonnade.observe.top import ROWS, PathSums, Top
+from colonnade.observe.connections import Connection, command_to_end, lock_holder, running, usages
+from colonnade.observe.top import ROWS, ClientSums, PathSums, Top
 
 VERSION = 1
+MOST_UNITS = 4
 
 
 def as_document(top: Top) -> dict[str, Any]:
@@ -22,10 +26,26 @@ def as_document(top: Top) -> dict[str, Any]:
         "frequent_paths": [asdict(path) for path in top.frequent_paths],
         "queries": [asdict(query) for query in top.queries],
         "locks": [asdict(wait) for wait in top.locks],
+        "running": [_running_document(connection) for connection in running(top.connections)],
+        "connections": [asdict(usage) for usage in usages(top.connections)],
+        "clients": [asdict(client) for client in top.clients],
+        "agents": [asdict(agent) for agent in top.agents],
         "apps": top.load.get("apps", {}),
         "pools": top.load.get("pools", {}),
         "servers": top.load.get("servers", {}),
         "unseen": list(top.unseen),
+    }
+
+
+def _running_document(connection: Connection) -> dict[str, Any]:
+    return {
+        "server": connection.server,
+        "database": connection.database,
+        "pid": connection.pid,
+        "unit": connection.unit,
+        "state": connection.state,
+        "seconds": connection.seconds,
+        "query": connection.query,
     }
 
 
@@ -36,10 +56,13 @@ def as_lines(site: Site, top: Top, rows: int | None = None) -> list[str]:
             f"{site.name} since {_clock(top.since)}",
             *(f"not seen: {reason}" for reason in top.unseen),
             *_load(top, rows),
+            *_usages(top, rows),
         ],
-        _locks(top, rows),
+        [*_running(top, rows), *_locks(top, rows), *_how_to_end(site, top)],
         _paths("slowest paths", top.slowest_paths[:rows]),
         _paths("most frequent paths", top.frequent_paths[:rows]),
+        _clients("clients that took the most time", top.clients[:rows]),
+        _clients("user agents that took the most time", top.agents[:rows]),
         _queries(top, rows),
     )
     return [visible(line) for section in sections for line in (*section, "")][:-1]
@@ -48,7 +71,8 @@ def as_lines(site: Site, top: Top, rows: int | None = None) -> list[str]:
 def fitted(site: Site, top: Top, height: int) -> list[str]:
     """With as many rows in each table as the terminal has room for."""
     views = (as_lines(site, top, rows) for rows in range(ROWS, 0, -1))
-    return next((lines for lines in views if len(lines) <= height), as_lines(site, top, 1)[:height])
+    tightest = [line for line in as_lines(site, top, 1) if line]
+    return next((lines for lines in views if len(lines) <= height), tightest[:height])
 
 
 def _load(top: Top, rows: int | None) -> Iterator[str]:
@@ -65,6 +89,34 @@ def _load(top: Top, rows: int | None) -> Iterator[str]:
         if waiting := figures.get("most_waiting"):
             longest = figures.get("longest_wait", 0)
             yield f"  {pool}: {waiting:.0f} queries waited for a pooled connection, up to {longest:.0f} s"
+
+
+def _usages(top: Top, rows: int | None) -> Iterator[str]:
+    for usage in usages(top.connections)[:rows]:
+        units = first_few([f"{count} {unit}" for unit, count in usage.units.items()], MOST_UNITS)
+        yield f"  {usage.role} on {usage.server}: {usage.used} of {usage.limit} connections, {usage.idle} idle: {units}"
+
+
+def _running(top: Top, rows: int | None) -> Iterator[str]:
+    connections = running(top.connections)
+    yield f"queries and transactions that run now: {len(connections)}" if connections else "no query runs now"
+    for connection in connections[: rows or ROWS]:
+        who = f"{connection.pid} on {connection.server}, {connection.unit or connection.role}"
+        yield f"  {who}, {connection.state} for {connection.seconds:.0f} s: {_one_line(connection.query)}"
+
+
+def _how_to_end(site: Site, top: Top) -> Iterator[str]:
+    """Yields the command for the holder of a lock, or else for the longest query."""
+    suspect = lock_holder(top.connections) or next(iter(running(top.connections)), None)
+    if suspect:
+        yield f"to end {suspect.pid}: {with_given_options(command_to_end(site, suspect))}"
+
+
+def _clients(title: str, clients: Iterable[ClientSums]) -> Iterator[str]:
+    yield f"{'requests':>9} {'mean ms':>9} {'total s':>9} {'5xx':>6}  {title}"
+    for client in clients:
+        times = f"{client.seconds / client.requests * 1000:>9,.0f} {client.seconds:>9,.1f}"
+        yield f"{client.requests:>9,} {times} {client.errors:>6,}  {client.name}"
 
 
 def _locks(top: Top, rows: int | None) -> Iterator[str]:

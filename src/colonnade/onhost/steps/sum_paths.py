@@ -1,4 +1,4 @@
-"""Sums up a web server's access log by method and path."""
+"""Sums up a web server's access log by method and path, by client and by user agent."""
 
 from __future__ import annotations
 
@@ -6,7 +6,8 @@ import json
 import os
 import re
 import subprocess
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
 
 # A number, a UUID or a digest.
 IDENTIFIER = re.compile(r"(?<=/)(\d+|[0-9a-fA-F-]{16,})(?=/|$)")
@@ -15,28 +16,52 @@ MOST_PATHS, OTHERS = 5000, "(others)"
 LONGEST = 200
 WEBSOCKET, SERVER_ERROR = 101, 500
 
+Sums = dict[str, list[float]]
+"""For each name its requests, its server errors, their seconds, and the seconds of the slowest."""
 
-def sum_access_log(reader: Sequence[str]) -> dict[str, list[float]]:
+
+def sum_access_log(reader: Sequence[str]) -> dict[str, Sums]:
     """Sums up the lines that the command `reader` prints."""
     os.nice(10)
+    return sum_up(logged_requests(reader))
+
+
+def logged_requests(reader: Sequence[str]) -> Iterator[dict[str, Any]]:
+    """Yields the fields of each request that the command `reader` prints."""
     with subprocess.Popen(reader, stdout=subprocess.PIPE, stdin=subprocess.DEVNULL) as process:
-        return sum_up(json.loads(line)["MESSAGE"] for line in process.stdout or ())
+        yield from parse_lines(json.loads(line)["MESSAGE"] for line in process.stdout or ())
 
 
-def sum_up(lines: Iterable[str]) -> dict[str, list[float]]:
-    """Returns for each path its requests, its server errors, their seconds, and the seconds of the slowest."""
-    paths: dict[str, list[float]] = {}
+def parse_lines(lines: Iterable[str]) -> Iterator[dict[str, Any]]:
     for line in lines:
         try:
-            entry = json.loads(line, strict=False)
+            yield json.loads(line, strict=False)
         except ValueError:
             continue
+
+
+def path_name(entry: Mapping[str, Any]) -> str:
+    """Returns a request's method and path, as in `GET /orders/:id`."""
+    return f"{entry['method']} {IDENTIFIER.sub(':id', entry['path'])}"[:LONGEST]
+
+
+def sum_up(entries: Iterable[Mapping[str, Any]]) -> dict[str, Sums]:
+    """Returns the sums of `paths`, `clients` and `agents`."""
+    tables: dict[str, Sums] = {"paths": {}, "clients": {}, "agents": {}}
+    for entry in entries:
         if entry["status"] == WEBSOCKET:
             continue
-        path = f"{entry['method']} {IDENTIFIER.sub(':id', entry['path'])}"[:LONGEST]
-        sums = paths.setdefault(path if path in paths or len(paths) < MOST_PATHS else OTHERS, [0, 0, 0.0, 0.0])
-        sums[0] += 1
-        sums[1] += entry["status"] >= SERVER_ERROR
-        sums[2] += entry["seconds"]
-        sums[3] = max(sums[3], entry["seconds"])
-    return paths
+        _add(tables["paths"], path_name(entry), entry)
+        _add(tables["clients"], entry["client"], entry)
+        # Release 0.5.0 logs no user agent.
+        if "agent" in entry:
+            _add(tables["agents"], entry["agent"][:LONGEST] or "(none)", entry)
+    return tables
+
+
+def _add(table: Sums, name: str, entry: Mapping[str, Any]) -> None:
+    sums = table.setdefault(name if name in table or len(table) < MOST_PATHS else OTHERS, [0, 0, 0.0, 0.0])
+    sums[0] += 1
+    sums[1] += entry["status"] >= SERVER_ERROR
+    sums[2] += entry["seconds"]
+    sums[3] = max(sums[3], entry["seconds"])

@@ -1,0 +1,49 @@
+"""What visitors get and which alerts fire, as lines of `status` and as its JSON."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from datetime import UTC, datetime
+from typing import Any
+
+from colonnade.cli.output.logs import visible
+from colonnade.model.site import Role, Site
+from colonnade.observe.prometheus import Alert
+from colonnade.observe.status_json import as_document
+from colonnade.observe.visitors import Visitors
+from colonnade.operations.status_report import StatusReport
+
+MOST_ALERTS = 8
+
+
+def report_lines(site: Site, report: StatusReport) -> Iterator[str]:
+    for app, visitors in report.visitors.items():
+        yield f"  visitors of {app}: {visitors.recent}"
+    if not report.visitors and not report.status.stands_by_for:
+        yield "  visitors: unknown, because no web server has answered"
+    if report.alerts is None and site.with_role(Role.MONITOR):
+        yield "  alerts: unknown, because no monitor has answered"
+    alerts = report.alerts or ()
+    for alert in alerts[:MOST_ALERTS]:
+        since = datetime.fromtimestamp(alert.since, UTC).astimezone()
+        yield visible(f"  alert {alert.name} ({alert.severity}, since {since:%Y-%m-%d %H:%M}): {alert.summary}")
+    if len(alerts) > MOST_ALERTS:
+        yield f"  and {len(alerts) - MOST_ALERTS} more, which -o json lists"
+
+
+def report_document(site: Site, report: StatusReport, ca_path: str) -> dict[str, Any]:
+    return {
+        **as_document(site, report.status, ca_path),
+        "visitors": {app: _visitors(visitors) for app, visitors in report.visitors.items()},
+        "alerts": None if report.alerts is None else [_alert(alert) for alert in report.alerts],
+    }
+
+
+def _visitors(visitors: Visitors) -> dict[str, Any]:
+    recent, is_failing = visitors.recent, visitors.failing is not None
+    return {"seconds": recent.seconds, "requests": recent.requests, "failed": recent.failed, "failing": is_failing}
+
+
+def _alert(alert: Alert) -> dict[str, Any]:
+    since = datetime.fromtimestamp(alert.since, UTC).isoformat()
+    return {"name": alert.name, "severity": alert.severity, "summary": alert.summary, "since": since}

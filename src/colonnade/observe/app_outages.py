@@ -1,0 +1,109 @@
+"""Outages that begin in an app: how bad each is, its likely cause, and the command that helps. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from colonnade.model.app import App
+from colonnade.model.plurals import first_few
+from colonnade.model.probe import Status
+from colonnade.model.site import Site
+from colonnade.observe.connections import Connection, command_to_end, lock_holder, running, usages
+from colonnade.observe.late_probes import may_have_primary
+from colonnade.observe.status import DEGRADED, DOWN, SERVING, SiteStatus, all_readings, primaries
+from colonnade.observe.visitors import NEARLY_ALL, Tally, Visitors
+from colonnade.onhost.lib.unit_names import is_worker
+
+# Seconds. Ordinary queries, and their waits for locks, are over sooner.
+LONG = 2.0
+# One long query is a report or a backup.
+MANY_QUERIES = 3
+# As for the alert AppConnectionsFull.
+FULL = 0.9
+MOST_PATHS = 3
+
+
+@dataclass(frozen=True, slots=True)
+class AppOutage:
+    app: str
+    problem: str
+    cause: str
+    """Empty where the servers' own state explains the problem."""
+    command: str
+    is_total: bool
+
+
+def troubled_apps(site: Site, status: SiteStatus, visitors: Mapping[str, Visitors]) -> dict[App, Tally | None]:
+    """Returns the apps whose visitors get errors, with those failures, and the apps of which no worker answers."""
+    troubled = {}
+    for app in site.apps:
+        failing = visitors[app.spec_name].failing if visitors else None
+        is_silent = status.verdict == DOWN and _no_worker_answers(app, status) and _servers_serve(status)
+        if (failing or is_silent) and app.name not in status.planned.maintenance:
+            troubled[app] = failing
+    return troubled
+
+
+def describe_outage(
+    site: Site, status: SiteStatus, app: App, failing: Tally | None, connections: Sequence[Connection]
+) -> AppOutage:
+    of_app = [connection for connection in connections if connection.database == app.name]
+    cause, command = _likely_cause(site, status, app, of_app)
+    if not failing:
+        return AppOutage(app.spec_name, "no worker answers", cause, command, is_total=True)
+    # Without the front page, these may be the requests of one crawler for one broken page.
+    is_total = failing.share >= NEARLY_ALL and f"GET {app.prefix.rstrip('/')}/" in failing.paths
+    # Visitors choose the paths, and must not steer a terminal.
+    paths = [path if path.isprintable() else ascii(path) for path in failing.paths]
+    return AppOutage(app.spec_name, f"{failing}: {first_few(paths, MOST_PATHS)}", cause, command, is_total)
+
+
+def with_outages(status: SiteStatus, outages: Sequence[AppOutage]) -> SiteStatus:
+    """Lowers the verdict. An outage with a cause of its own becomes the first reason."""
+    first, last = [], []
+    for outage in outages:
+        if outage.cause:
+            first += [f"{outage.app}: {outage.problem}", f"likely cause: {outage.cause}; try: {outage.command}"]
+        else:
+            last.append(f"{outage.app}: {outage.problem}")
+    verdict = status.verdict
+    if any(outage.is_total for outage in outages):
+        verdict = DOWN
+    elif outages and verdict == SERVING:
+        verdict = DEGRADED
+    return replace(status, verdict=verdict, reasons=(*first, *status.reasons, *last))
+
+
+def _likely_cause(site: Site, status: SiteStatus, app: App, connections: Sequence[Connection]) -> tuple[str, str]:
+    """Returns the cause and the command. A lock comes before full connections, which follow from it."""
+    option = f" --app {app.spec_name}" if len(site.apps) > 1 else ""
+    errors = f"colonnade logs{option} --level error"
+    if not _servers_serve(status):
+        return "", "colonnade status"
+    if holder := lock_holder(connections, LONG):
+        who = f"process {holder.pid} ({holder.unit or holder.role}, {holder.state} for {holder.seconds:.0f} s)"
+        return f"queries wait for a lock of {who}", command_to_end(site, holder)
+    slow = [query for query in running(connections) if query.state == "active" and query.seconds >= LONG]
+    if len(slow) >= MANY_QUERIES:
+        return f"{len(slow)} queries have run for up to {slow[0].seconds:.0f} s", "colonnade top"
+    for usage in usages(connections):
+        if usage.role == app.name and usage.used >= FULL * usage.limit:
+            cause = f"the app holds {usage.used} of its {usage.limit} database connections, {usage.idle} of them idle"
+            return cause, f"colonnade restart{option}"
+    if _no_worker_answers(app, status):
+        return "the workers hang, crash or are overloaded", f"{errors}, then colonnade restart{option}"
+    return "an error in the app, or a page that is too slow", f"{errors}, and colonnade top"
+
+
+def _no_worker_answers(app: App, status: SiteStatus) -> bool:
+    readings = all_readings(status.servers)
+    workers = [reading for reading in readings if is_worker(app.name, reading.name) and reading.facts.release]
+    return bool(workers) and not any(worker.status is Status.OK for worker in workers)
+
+
+def _servers_serve(status: SiteStatus) -> bool:
+    """Returns whether no tier beside the workers is known to have failed."""
+    tiers = [tier for tier in status.tiers if tier.essential and tier.name != "app"]
+    has_primary = bool(primaries(status.servers, "patroni")) or may_have_primary(status.servers, "patroni", "")
+    return has_primary and all(tier.serving or tier.is_unknown for tier in tiers)

@@ -1,0 +1,18 @@
+-- What each connection to an app's database does: a line of JSON for each.
+SELECT
+    json_build_object(
+        'is_on_replica', pg_is_in_recovery(),
+        'database', activity.datname,
+        'pid', activity.pid,
+        'role', activity.usename,
+        'limit', roles.rolconnlimit,
+        'unit', coalesce(nullif(activity.application_name, ''), split_part(tls.client_dn, 'CN=', 2), ''),
+        'state', coalesce(activity.state, 'starting'),
+        'seconds', round(extract(EPOCH FROM clock_timestamp() - coalesce(activity.state_change, now())), 1),
+        'query', left(activity.query, 1000),
+        'waits_for', CASE WHEN activity.wait_event_type = 'Lock' THEN pg_blocking_pids(activity.pid) ELSE '{}' END
+    ) AS line
+FROM pg_stat_activity AS activity
+INNER JOIN pg_roles AS roles ON activity.usesysid = roles.oid
+LEFT JOIN pg_stat_ssl AS tls ON activity.pid = tls.pid
+WHERE activity.backend_type = 'client backend' AND activity.datname <> 'postgres';

@@ -1,0 +1,118 @@
+"""Whether an app's visitors get errors now, from the results of their requests. Pure. docs/design/monitoring.md"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import dataclass
+from itertools import pairwise
+from statistics import median
+
+from colonnade.onhost.steps.visitor_results import ABANDONED, ANSWERED, ERROR, Results
+
+WINDOW = 300
+"""Seconds for which results are read."""
+# Failures that make a verdict: so many of a tenth of the requests, or fewer of most requests.
+ENOUGH, FEWEST = 10, 5
+SOME, MOST, NEARLY_ALL = 0.1, 0.5, 0.9
+# Seconds: the least that a share is taken over, and that failures must have stopped for.
+SHORTEST = 5
+# Failures have stopped when so many more should have come at their pace.
+MISSING = 6
+
+
+@dataclass(frozen=True, slots=True)
+class Count:
+    """Requests that have ended alike in one second."""
+
+    age: int
+    result: str
+    path: str
+    requests: int
+
+
+@dataclass(frozen=True, slots=True)
+class Tally:
+    """The requests of the last seconds."""
+
+    seconds: int
+    requests: int
+    failed: int
+    paths: tuple[str, ...]
+    """With their methods. The path with the most failures is the first."""
+
+    @property
+    def share(self) -> float:
+        return self.failed / self.requests if self.requests else 0.0
+
+    def __str__(self) -> str:
+        span = f"{self.seconds} s" if self.seconds < 120 else f"{self.seconds / 60:.0f} min"
+        if not self.requests:
+            return f"no requests in the last {span}"
+        share = f" ({self.share * 100:.3g} %)" if self.failed else ""
+        return f"{self.failed:,} of {self.requests:,} requests failed in the last {span}{share}"
+
+
+@dataclass(frozen=True, slots=True)
+class Visitors:
+    """What the visitors of one app get."""
+
+    recent: Tally
+    failing: Tally | None
+    """The latest failures, if they are many and have not stopped."""
+
+
+def judge_visitors(app: str, answers: Collection[Results]) -> Visitors:
+    """Judges an app by the answers of all web servers."""
+    seconds = min(answer["seconds"] for answer in answers)
+    counts = []
+    for answer in answers:
+        for name, age, result, path, requests in answer["counts"]:
+            if name == app and age < seconds:
+                counts.append(Count(age, result, path, requests))
+    return Visitors(_tally(counts, (ERROR, ABANDONED), seconds), _failing(counts))
+
+
+def _failing(counts: Sequence[Count]) -> Tally | None:
+    failures = _ongoing(counts, (ERROR, ABANDONED))
+    if failures and failures.share > MOST:
+        return failures
+    # Visitors also abandon the long polls of a healthy app.
+    errors = _ongoing(counts, (ERROR,))
+    return errors if errors and errors.failed >= ENOUGH and errors.share >= SOME else None
+
+
+def _ongoing(counts: Sequence[Count], results: Collection[str]) -> Tally | None:
+    """Returns the requests since the latest few failures began. None if the failures are too few, or have stopped."""
+    ages = _latest_ages(count for count in counts if count.result in results)
+    if not ages:
+        return None
+    silence = ages[0]
+    tally = _tally(counts, results, max(SHORTEST, ages[-1] + 1))
+    answered_since = sum(count.requests for count in counts if count.age < silence and count.result == ANSWERED)
+    usual_gap = median([older - newer for newer, older in pairwise(ages)] or [1])
+    missing_by_time = silence / usual_gap
+    missing_by_requests = answered_since * tally.failed / (tally.requests - answered_since)
+    has_stopped = silence >= SHORTEST and max(missing_by_time, missing_by_requests) >= MISSING
+    return None if has_stopped or tally.failed < FEWEST else tally
+
+
+def _latest_ages(failures: Iterable[Count]) -> list[int]:
+    """Returns the seconds in which the latest failures happened, the newest first."""
+    ages, total = set(), 0
+    for failure in sorted(failures, key=lambda failure: failure.age):
+        ages.add(failure.age)
+        total += failure.requests
+        if total >= ENOUGH:
+            break
+    return sorted(ages)
+
+
+def _tally(counts: Iterable[Count], failed_results: Collection[str], seconds: int) -> Tally:
+    requests, by_path = 0, Counter[str]()
+    for count in counts:
+        if count.age < seconds:
+            requests += count.requests
+            if count.result in failed_results:
+                by_path[count.path] += count.requests
+    return Tally(seconds, requests, by_path.total(), tuple(path for path, _ in by_path.most_common()))

@@ -1,0 +1,117 @@
+"""What `status` reports: the state of the servers, what visitors get, and the alerts that fire.
+
+Operations wait for the servers alone, with `read_site_status`: an app's errors must not block a repair.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Mapping
+from dataclasses import dataclass, field
+from functools import partial
+from typing import TypeVar
+
+from colonnade.components.nginx.api import ACCESS_LOG
+from colonnade.model.finding import Finding
+from colonnade.model.layout import Layout
+from colonnade.model.probe import Status
+from colonnade.model.rules import Severity
+from colonnade.model.site import Role, Site
+from colonnade.observe import prometheus
+from colonnade.observe.app_outages import AppOutage, describe_outage, troubled_apps, with_outages
+from colonnade.observe.connections import Connection, read_connections
+from colonnade.observe.prometheus import Alert
+from colonnade.observe.status import DOWN, SiteStatus
+from colonnade.observe.visitors import WINDOW, Visitors, judge_visitors
+from colonnade.onhost.lib.time_limit import wait_at_most
+from colonnade.onhost.steps.visitor_results import Results, read_results
+from colonnade.operations.session import Session
+from colonnade.operations.status import read_site_status
+from colonnade.remote.agent import ask
+from colonnade.remote.connection import Remote
+from colonnade.remote.fleet import Fleet
+
+T = TypeVar("T")
+ANSWER_SECONDS = 6.0
+
+
+@dataclass(frozen=True)
+class StatusReport:
+    status: SiteStatus
+    """Its verdict and its reasons include the outages."""
+    visitors: Mapping[str, Visitors] = field(default_factory=dict)
+    """By the app's name in the spec. Empty if no web server has answered."""
+    outages: tuple[AppOutage, ...] = ()
+    alerts: tuple[Alert, ...] | None = None
+    """None if no monitor has answered. Alerts outlast their causes, so they do not change the verdict."""
+
+
+async def read_status_report(session: Session, fleet: Fleet) -> StatusReport:
+    site, status = session.site, await read_site_status(session, fleet)
+    results, alerts = await asyncio.gather(
+        _ask_role(site, fleet, status, Role.WEB, partial(_read_results, site)),
+        _ask_role(site, fleet, status, Role.MONITOR, partial(_read_alerts, session.layout())),
+    )
+    if status.stands_by_for:
+        return StatusReport(status, alerts=_merged(alerts))
+    visitors = {app.spec_name: judge_visitors(app.name, results) for app in site.apps} if results else {}
+    troubled = troubled_apps(site, status, visitors)
+    connections: list[Connection] = []
+    if troubled:
+        for answer in await _ask_role(site, fleet, status, Role.DB, read_connections):
+            connections += answer
+    outages = tuple(describe_outage(site, status, app, failing, connections) for app, failing in troubled.items())
+    return StatusReport(with_outages(status, outages), visitors, outages, _merged(alerts))
+
+
+def outage_findings(site: Site, report: StatusReport) -> list[Finding]:
+    """Returns for `doctor` what visitors suffer already."""
+    findings = []
+    for outage in report.outages:
+        problem = f"{outage.problem}; likely cause: {outage.cause}" if outage.cause else outage.problem
+        findings.append(Finding("error", outage.app, problem, outage.command, days=0))
+    status = report.status
+    if not findings and status.verdict == DOWN and not status.stands_by_for:
+        findings.append(Finding("error", site.name, f"is down: {status.reasons[0]}", "colonnade status", days=0))
+    return findings
+
+
+async def _ask_role(
+    site: Site, fleet: Fleet, status: SiteStatus, role: Role, question: Callable[[Remote], Awaitable[T | None]]
+) -> list[T]:
+    """Returns the answers that come in time. A server that has answered no probe is not waited for again."""
+
+    async def ask_in_time(remote: Remote) -> T | None:
+        if all(reading.status is Status.UNKNOWN for reading in status.servers[remote.server.name]):
+            return None
+        try:
+            return await wait_at_most(question(remote), ANSWER_SECONDS * site.access.patience)
+        except TimeoutError:
+            return None
+
+    answers, _ = await fleet.run_on(ask_in_time, fleet.reached(site.with_role(role)))
+    return [answer for answer in answers.values() if answer is not None]
+
+
+async def _read_results(site: Site, remote: Remote) -> Results:
+    # A front page has visitors, also where it serves as the health page.
+    health_paths = {
+        app.name: "" if app.health.rstrip("/") == app.prefix.rstrip("/") else app.health for app in site.apps
+    }
+    return await ask(remote, read_results, (ACCESS_LOG.reader, ACCESS_LOG.path), WINDOW, health_paths)
+
+
+async def _read_alerts(layout: Layout, remote: Remote) -> tuple[Alert, ...] | None:
+    answer = await remote.run(prometheus.curl(layout, remote.server, (prometheus.ALERTS,)))
+    return prometheus.alerts(answer.text)
+
+
+def _merged(answers: list[tuple[Alert, ...]]) -> tuple[Alert, ...] | None:
+    """Returns each alert of the monitors once, the critical alerts first."""
+    if not answers:
+        return None
+    firing = [alert for answer in answers for alert in answer]
+    distinct: dict[tuple[str, str], Alert] = {}
+    for alert in sorted(firing, key=lambda alert: (alert.severity != Severity.CRITICAL, alert.since)):
+        distinct.setdefault((alert.name, alert.summary), alert)
+    return tuple(distinct.values())

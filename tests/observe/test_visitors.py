@@ -1,0 +1,140 @@
+"""From the lines of an access log to the verdict of `status`, and to the likely cause."""
+
+from __future__ import annotations
+
+import random
+from dataclasses import replace
+
+import pytest
+
+from colonnade.model.probe import PlannedOutage, Status
+from colonnade.observe.app_outages import describe_outage, troubled_apps, with_outages
+from colonnade.observe.connections import Connection, command_to_end, lock_holder
+from colonnade.observe.status import judge
+from colonnade.observe.visitors import WINDOW, judge_visitors
+from colonnade.onhost.steps.visitor_results import MOST_LINES, count_results
+from tests.readings import all_well, spoiled
+from tests.sites import example
+
+SITE = example("trio")
+WELL = judge(SITE, all_well(SITE), ())
+IDLE = Connection("a", False, "web", 1, "web", 20, "colonnade-web@1", "idle", 30, "SELECT 1", ())
+
+
+def requests(status, begin, end=0, rate=1.0, **fields):
+    """Returns the entries of requests from `begin` to `end` seconds ago."""
+    entry = {"app": "web", "method": "GET", "path": "/", "status": status, "seconds": 0.1, "app_seconds": "0.1"}
+    return [{**entry, **fields, "time": number / rate - begin} for number in range(round((begin - end) * rate))]
+
+
+def visitors(entries):
+    latest = sorted(entries, key=lambda entry: entry["time"])[-MOST_LINES:]
+    return judge_visitors("web", [count_results(latest, 0, WINDOW, {"web": "/healthz", "api": ""})])
+
+
+def status_of(entries, connections=(), servers=WELL):
+    troubled = troubled_apps(SITE, servers, {"web": visitors(entries)})
+    return with_outages(servers, [describe_outage(SITE, servers, *item, connections) for item in troubled.items()])
+
+
+GOOD = requests(200, 290)
+DEAD = requests(200, 290, 12) + requests(500, 12)
+CASES = {
+    "no visitors": ("serving", []),
+    "all fail": ("down", DEAD),
+    "all fail on a quiet site": ("down", requests(500, 280, rate=1 / 40)),
+    "all fail on a very busy site": ("down", requests(500, 2, rate=6000)),
+    "all give up": ("down", requests(499, 20, seconds=10)),
+    "static files hide nothing": ("down", DEAD + requests(200, 20, rate=50, app_seconds="")),
+    "a monitor hides nothing": ("down", DEAD + requests(200, 20, rate=20, path="/healthz")),
+    "another app hides nothing": ("down", DEAD + requests(200, 20, rate=50, app="api")),
+    "one page of five fails": ("degraded", GOOD + requests(500, 60, rate=0.25, path="/pay")),
+    "only a crawler comes, and fails": ("degraded", requests(500, 60, path="/feed")),
+    "a few errors on a quiet site": ("serving", requests(500, 4)),
+    "a few errors among answers": ("serving", GOOD + requests(500, 18, rate=0.5)),
+    "one in a hundred fails": ("serving", requests(200, 30, rate=100) + requests(500, 30)),
+    "a failover is over": ("serving", requests(500, 30, 5, rate=20) + requests(200, 5, rate=20)),
+    "a failover is over, and nobody came since": ("serving", requests(500, 30, 6, rate=20)),
+    "a quiet site is repaired": ("serving", requests(500, 280, rate=1 / 20) + requests(200, 6)),
+    "visitors leave long polls": ("serving", GOOD + requests(499, 100, rate=0.5, seconds=20)),
+    "visitors click on": ("serving", requests(499, 20, rate=5)),
+    "missing pages": ("serving", requests(404, 20, rate=5)),
+    "the health gate refuses a release": ("serving", requests(500, 20, agent="colonnade")),
+    "the clock was ahead": ("serving", requests(500, -3000, -3020)),
+}
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_the_verdict_is_what_visitors_get(case):
+    verdict, entries = CASES[case]
+    assert status_of(entries).verdict == verdict
+
+
+@pytest.mark.parametrize("rate", [0.1, 1, 5])
+def test_a_pause_between_random_visitors_is_seldom_taken_for_a_recovery(rate):
+    chance, entries = random.Random(1), requests(500, WINDOW, rate=rate)
+    looks = [visitors([{**entry, "time": -chance.uniform(0, WINDOW)} for entry in entries]) for _ in range(100)]
+    assert sum(look.failing is None for look in looks) <= 8
+
+
+def test_past_errors_are_still_reported():
+    recent = visitors(GOOD + requests(503, 100, 90)).recent
+    assert str(recent) == "10 of 300 requests failed in the last 5 min (3.33 %)"
+
+
+def test_the_head_of_a_queue_for_a_lock_is_the_cause_of_full_connections():
+    console = replace(IDLE, pid=7, role="postgres", limit=-1, unit="psql", state="idle in transaction")
+    queue = [replace(IDLE, pid=pid, state="active", waits_for=[pid - 1]) for pid in range(8, 28)]
+    assert status_of(DEAD, [*queue, console]).reasons == (
+        "web: 10 of 10 requests failed in the last 11 s (100 %): GET /",
+        "likely cause: queries wait for a lock of process 7 (psql, idle in transaction for 30 s); "
+        "try: colonnade psql --admin -- -c 'SELECT pg_terminate_backend(7)'",
+    )
+
+
+@pytest.mark.parametrize(
+    ("connections", "words"),
+    [
+        ([IDLE] * 20, "holds 20 of its 20 database connections, 20 of them idle; try: colonnade restart"),
+        ([replace(IDLE, state="active")] * 20, "20 queries have run for up to 30 s; try: colonnade top"),
+        ([replace(IDLE, database="api", role="api")] * 20, "try: colonnade logs --level error"),
+    ],
+)
+def test_the_second_reason_has_the_cause_and_the_command(connections, words):
+    assert words in status_of(DEAD, connections).reasons[1]
+
+
+def everywhere_down(component, **facts):
+    readings = all_well(SITE)
+    for server in "abc":
+        readings = spoiled(readings, server, component, Status.DOWN, **facts)
+    return judge(SITE, readings, ())
+
+
+def test_workers_that_do_not_answer_are_named_without_any_visitor():
+    problem, cause, *_ = status_of([], servers=everywhere_down("app", release="r1")).reasons
+    assert problem == "web: no worker answers" and cause.endswith("colonnade restart")
+    before_first_deploy = everywhere_down("app")
+    assert status_of([], servers=before_first_deploy) == before_first_deploy
+
+
+def test_the_app_is_not_blamed_for_a_lost_database():
+    servers = everywhere_down("patroni")
+    assert status_of(DEAD, servers=servers).reasons[:-1] == servers.reasons
+
+
+def test_an_app_in_maintenance_is_not_down():
+    servers = judge(SITE, all_well(SITE), (), PlannedOutage(maintenance=("web",)))
+    assert status_of(DEAD, servers=servers) == servers
+
+
+def test_a_path_steers_no_terminal():
+    assert status_of(requests(500, 20, path="/\x1b[2J")).reasons[0].isprintable()
+
+
+def test_a_deadlock_has_no_holder():
+    assert lock_holder([replace(IDLE, waits_for=[2]), replace(IDLE, pid=2, waits_for=[1])]) is None
+
+
+def test_a_query_on_a_replica_is_ended_on_that_replica():
+    assert command_to_end(SITE, replace(IDLE, server="c", is_on_replica=True)).startswith("on c, ")
