@@ -16,7 +16,7 @@ from colonnade.observe.top import load_queries
 from colonnade.onhost.programs.patroni import corruption
 from tests.sites import ROOT, design_of, file_of, with_every_alert
 
-# Seconds from a fault to its alert at worst, in release 0.4.0: a scrape, an evaluation, and `for`.
+# Seconds from a fault to its alert at worst, in release 0.4.0 or when it was added: a scrape, an evaluation, and `for`.
 RELEASED = {
     "AddressHeldTwice": 40,
     "AddressMisrouted": 80,
@@ -35,6 +35,7 @@ RELEASED = {
     "NoPrimary": 70,
     "NoPublicCertificate": 3610,
     "NoSynchronousStandby": 50,
+    "NoWorkerAnswers": 80,
     "PartnerDown": 80,
     "PublicCertificateEnds": 310,
     "ServerDown": 40,
@@ -46,7 +47,7 @@ RELEASED = {
 MOST_LATER = 30
 # Seconds for which a healthy site may be in the alert's state: the longest failover of the database, the cache and an
 # address.
-FAILOVERS = {"NoPrimary": 26, "NoCachePrimary": 7, "AddressUnheld": 6}
+FAILOVERS = {"NoPrimary": 26, "NoWorkerAnswers": 26, "NoCachePrimary": 7, "AddressUnheld": 6}
 
 
 def seconds(duration):

@@ -9,8 +9,10 @@ from pathlib import Path
 import pytest
 
 from colonnade.components.haproxy.own_requests import HEADER, own_headers
+from colonnade.components.nginx.api import ACCESS_LOG
 from tests.golden.running_server import ADDRESS, DOMAIN, RunningServer, running
 from tests.golden.test_accepted import root  # noqa: F401
+from tests.lab.waiting import until
 
 pytestmark = pytest.mark.lab
 
@@ -43,6 +45,12 @@ certificates.dns = {{ provider = "cloudflare", secrets.auth_token = "ADA" }}
 host = "{DOMAIN}"
 path = ["/admin", "/api/internal/", "/größe's (1)"]
 allow = ["198.51.100.0/24", "2001:db8:5::/48"]
+deny = ["198.51.100.66"]
+
+[access.crawlers]
+deny = ["192.0.2.176/30"]
+deny_agents = ["-f it's (1.0, $HOME)", "ExampleBot"]
+public = "/robots.txt"
 
 [access.staging]
 host = ["{STAGING}", "*.tenants.example.com"]
@@ -310,3 +318,25 @@ def test_behind_a_proxy_the_visitors_address_counts(root: Path, tmp_path: Path, 
         assert through("/admin", "192.0.2.1") == (403, "no-store")
         assert through("/", "192.0.2.1") == (200, "public, max-age=60")
         assert [through("/login", f"192.0.2.{host}")[0] for host in (1, 2, 1)] == [200, 200, 429]
+
+
+@pytest.mark.parametrize(
+    ("source", "agent", "path", "status"),
+    [
+        ("192.0.2.177", "Firefox", "/", 403),
+        (OFFICE, "Mozilla/5.0 (KHTML, like Gecko; examplebot/2.1)", "/", 403),
+        (OFFICE, "a -f it's (1.0, $HOME)", "/", 403),
+        (OFFICE, "a -f it's (1x0, $HOME)", "/", 200),
+        (OFFICE, "ExampleBot", "/robots.txt", 200),
+        (OFFICE, "ExampleBot", "/robots.txt/../page", 403),
+        ("198.51.100.66", "Firefox", "/admin", 403),
+        ("198.51.100.66", "Firefox", "/", 200),
+    ],
+)
+def test_denied_networks_and_user_agents_are_refused(server, source, agent, path, status):
+    assert server.ask(path, source=source, headers={"User-Agent": agent}).status == status
+
+
+def test_the_access_log_has_the_beginning_of_the_user_agent(server):
+    assert server.ask("/", headers={"User-Agent": "x" * 3000}).status == 200
+    until(lambda: server.succeeds(f"""grep -qE '"agent":"x{{200}}"' {ACCESS_LOG.path}"""), "no such line", 30)

@@ -15,7 +15,7 @@ from colonnade.onhost.lib.unit_names import ANY_PROCESS, in_any_generation
 SPARE = "tier:spare:count"
 """How many more servers each tier may lose; below zero it does not serve."""
 SERVES = "site:serves:bool"
-"""1 while every tier that visitors need serves."""
+"""1 while every tier that visitors need serves, and each app has a worker that answers."""
 
 WORDS = """{{ if query "site:serves:bool == 1" }}The site serves{{ else }}The site does not serve{{ end }}. \
 {{ range query "sort(tier:spare:count)" }}{{ .Labels.tier }}: {{ if lt .Value 0.0 }}does not serve\
@@ -37,7 +37,8 @@ def tier_rules(layout: Layout, components: Iterable[Component]) -> Iterator[Rule
             spared.append(tier.name)
         # What it can lose with all alive says how many it needs.
         yield Recording(SPARE, f"{_alive(layout, component)} - {tier.total - tier.can_lose}", (("tier", tier.name),))
-    yield Recording(SERVES, f"min({_of(essential)}) >= bool 0")
+    silent_apps = 'count(ALERTS{alertname="NoWorkerAnswers",alertstate="firing"})'
+    yield Recording(SERVES, f"0 * {silent_apps} or min({_of(essential)}) >= bool 0")
     yield from _tier_alerts(spared)
 
 

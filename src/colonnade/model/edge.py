@@ -59,6 +59,18 @@ class AccessRule:
 
 
 @dataclass(frozen=True, slots=True)
+class Denial:
+    """A request is refused if it comes from one of the networks, or if its user agent has one of the texts."""
+
+    name: str
+    scope: Scope
+    networks: tuple[str, ...]
+    agents: tuple[str, ...]
+    public: tuple[str, ...]
+    """Decoded paths that it leaves open."""
+
+
+@dataclass(frozen=True, slots=True)
 class RateLimit:
     """Of each address, at each load balancer."""
 
@@ -76,10 +88,11 @@ class Edge:
     """The first that fits counts."""
     access: tuple[AccessRule, ...] = ()
     rate_limits: tuple[RateLimit, ...] = ()
+    denials: tuple[Denial, ...] = ()
 
     @property
     def has_rules(self) -> bool:
-        return bool(self.redirects or self.access or self.rate_limits)
+        return bool(self.redirects or self.access or self.rate_limits or self.denials)
 
     @property
     def redirected_hosts(self) -> tuple[str, ...]:

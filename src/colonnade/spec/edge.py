@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator
 from urllib.parse import quote, unquote
 
-from colonnade.model.edge import ANY_BYTES, AccessRule, Edge, RateLimit, Redirect, Scope
+from colonnade.model.edge import ANY_BYTES, AccessRule, Denial, Edge, RateLimit, Redirect, Scope
 from colonnade.spec.checks.problems import Problem
 from colonnade.spec.tables.edge import ScopeTable
 from colonnade.spec.tables.site import SpecTable
@@ -32,9 +32,11 @@ def problems(spec: SpecTable) -> Iterator[Problem]:
             yield from _redirect_problems(source, table.to)
     for name, access in spec.access.items():
         keys = ("access", name)
-        if not access.allow and not access.users:
+        if not (access.allow or access.users or access.deny or access.deny_agents):
             hint = 'add allow = ["198.51.100.0/24"], or users = { ada = "ADMIN_PASSWORD" }'
-            yield Problem(keys, "nobody may pass: expected allow or users", hint, at_key=True)
+            yield Problem(
+                keys, "nobody may pass: expected allow or users, or else deny or deny_agents", hint, at_key=True
+            )
         if "" in map(_decoded, access.public):
             yield Problem((*keys, "public"), "/ leaves every path open", "list the paths below it that are public")
     if len(spec.rate_limits) > MOST_RATE_LIMITS:
@@ -60,10 +62,17 @@ def build(spec: SpecTable) -> Edge:
     access = (
         AccessRule(name, _scope(table), table.allow, tuple(table.users.items()), tuple(map(_decoded, table.public)))
         for name, table in spec.access.items()
+        if table.allow or table.users
+    )
+    denials = (
+        Denial(name, _scope(table), table.deny, table.deny_agents, tuple(map(_decoded, table.public)))
+        for name, table in spec.access.items()
+        if table.deny or table.deny_agents
     )
     return Edge(
         redirects=tuple(sorted(redirects(spec).values(), key=_precedence)),
         access=(*_closed_pages(spec), *access),
+        denials=tuple(denials),
         rate_limits=tuple(
             RateLimit(name, _scope(table), _counted_methods(table.methods), table.requests, table.seconds)
             for name, table in spec.rate_limits.items()

@@ -83,6 +83,7 @@ HEALTHY: dict[str, Sequence[str]] = {
     "collations": [""],
     "pooling": ["", rows({"app": "web", "statement": "SET TimeZone='Etc/UTC'"})],
     "dead rows": [""],
+    "integer keys": "",
     "bloat": [""],
     "corruption": ["unmarked\n"],
 }

@@ -62,6 +62,7 @@ def edge_rules(layout: Layout) -> str:
         is_host=is_host,
         scope_lists=scope_lists,
         public_patterns=public_patterns,
+        agent_patterns=agent_patterns,
         source_pattern=source_pattern,
         rest_pattern=rest_pattern,
         location=location,
@@ -87,6 +88,11 @@ def scope_lists(site: Site, name: str, scope: Scope) -> str:
 def public_patterns(paths: tuple[str, ...]) -> list[str]:
     """For the path as it was sent: an exception holds for one spelling."""
     return [_quoted(f"^{_literal(quote(path, UNENCODED, errors=ANY_BYTES))}(/|$)") for path in paths]
+
+
+def agent_patterns(agents: tuple[str, ...]) -> list[str]:
+    """In parentheses: HAProxy would take a text that begins with a hyphen for an option."""
+    return [_quoted(f"(?:{_literal(agent)})") for agent in agents]
 
 
 def source_pattern(redirect: Redirect) -> str:

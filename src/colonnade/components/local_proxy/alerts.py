@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from colonnade.components.shared.generations import active
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity
+from colonnade.onhost.lib.unit_names import ANY_WORKER, AppUnit
 
 
 def alerts(layout: Layout) -> Iterable[Rule]:
@@ -20,6 +22,25 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         Severity.WARNING,
         "app",
         "worker {{ $labels.exported_server }} gets no requests",
-        "It has failed its health checks for a minute; the other workers take its requests.",
+        "It has failed its health checks for a minute. Healthy workers take its requests, if any are left.",
         for_="1m",
+    )
+    yield _no_worker_answers()
+
+
+def _no_worker_answers() -> AlertRule:
+    backends = 'haproxy_backend_status{job="endpoints/metrics",proxy=~"app-.+",state="UP"}'
+    has_healthy_worker = f'max by (app) (label_replace({backends}, "app", "$1", "proxy", "app-(.+)"))'
+    # Before its first deploy an app has no workers. Workers that do not run raise TierDown.
+    units, app_of_unit = active(f',name=~"{ANY_WORKER}"'), AppUnit("(.+)", instance=".+").stem
+    has_running_worker = f'max by (app) (label_replace({units}, "app", "$1", "name", "{app_of_unit}"))'
+    return AlertRule(
+        "NoWorkerAnswers",
+        f"{has_healthy_worker} == 0 and {has_running_worker} == 1",
+        Severity.CRITICAL,
+        "app",
+        "no worker of {{ $labels.app }} answers",
+        "Its workers run, and all of them fail their health checks. Visitors get errors or no answer.",
+        # A health page may need the database, and then fails during a failover.
+        for_="50s",
     )

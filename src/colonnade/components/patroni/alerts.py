@@ -162,6 +162,6 @@ def _app_connections(layout: Layout) -> AlertRule:
         WARNING,
         "database",
         "{{ $labels.usename }} is at its limit of connections on {{ $labels.server }}",
-        "{{ $value | humanizePercentage }} are in use. Raise connections in [apps.{{ $labels.usename }}.database].",
+        "{{ $value | humanizePercentage }} are in use. `colonnade top` shows what holds them.",
         for_="1m",
     )

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from urllib.parse import quote, unquote
 
 from colonnade.model.design import Note
-from colonnade.model.edge import ANY_BYTES, Redirect, Scope
+from colonnade.model.edge import ANY_BYTES, AccessRule, Denial, Redirect, Scope
 from colonnade.model.site import Site, covers, host_under
 from colonnade.spec.checks.problems import Problem, nearest
 
@@ -58,9 +58,10 @@ def _has_paths(scope: Scope, paths: tuple[str, ...]) -> bool:
 
 def _scope_problems(site: Site) -> Iterator[Problem]:
     names = [name for name in site.names if name not in site.edge.redirected_hosts]
+    access: dict[str, AccessRule | Denial] = {denial.name: denial for denial in site.edge.denials}
     # A rule that lets nobody pass closes a page like an app's metrics, and is no table of the spec.
-    access = tuple(rule for rule in site.edge.access if rule.allow or rule.users)
-    for table, rules in (("access", access), ("rate_limits", site.edge.rate_limits)):
+    access |= {rule.name: rule for rule in site.edge.access if rule.allow or rule.users}
+    for table, rules in (("access", tuple(access.values())), ("rate_limits", site.edge.rate_limits)):
         for rule in rules:
             for host in rule.scope.hosts:
                 keys = (table, rule.name, "host")

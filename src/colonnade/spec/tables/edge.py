@@ -70,6 +70,16 @@ class AccessTable(ScopeTable):
         description="The users who can log in. Each user maps to the name of the secret that holds the user's "
         "password.",
     )
+    deny: tuple[Network, ...] = Field(
+        default=(),
+        examples=[["192.0.2.128/25"]],
+        description="The addresses and networks that get 403, whatever `allow` and `users` say.",
+    )
+    deny_agents: tuple[Annotated[Line, Field(min_length=3, max_length=200)], ...] = Field(
+        default=(),
+        examples=[["ExampleBot"]],
+        description="A request gets 403 if its User-Agent header contains one of these texts, in upper or lower case.",
+    )
     public: Paths = Field(
         default=(), examples=["/webhooks"], description="The paths that stay open to everybody despite the rule."
     )

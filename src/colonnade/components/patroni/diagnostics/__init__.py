@@ -27,6 +27,7 @@ def diagnostics(layout: Layout, server: Server) -> Iterable[Diagnostic]:
         ("collations", tables.read_collations, in_each_database(postgres, tables.COLLATIONS), ""),
         ("dead rows", tables.read_dead_rows, in_each_database(postgres, tables.DEAD_ROWS), ""),
         ("bloat", tables.read_bloat, in_each_database(postgres, tables.BLOAT), ""),
+        ("integer keys", tables.read_integer_keys, in_each_database(postgres, tables.INTEGER_KEYS), ""),
     ):
         yield Diagnostic("patroni", name, read, command, promql)
     yield corruption.DIAGNOSTIC

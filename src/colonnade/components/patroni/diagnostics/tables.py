@@ -18,6 +18,11 @@ DEAD_ROWS = sql_script("components/patroni", "dead-rows")
 
 BLOAT = sql_script("components/patroni", "bloat")
 
+INTEGER_KEYS = sql_script("components/patroni", "integer-keys")
+# Of a key's values. No history says how fast the rest goes, and the repair needs planning.
+URGENT = 0.95
+LARGEST_BIGINT = (1 << 63) - 1
+
 
 def read_indexes(answer: Answer) -> Iterable[Problem]:
     for row in rows(answer.text):
@@ -45,6 +50,22 @@ def read_bloat(answer: Answer) -> Iterable[Problem]:
     for row in rows(answer.text):
         text = f"table {row['table']} takes {row['size'] / 1e9:.1f} GB for {row['needed'] / 1e9:.1f} GB of rows"
         yield Problem(text, in_database(row["database"], f"VACUUM FULL {row['table']}, which locks it"))
+
+
+def read_integer_keys(answer: Answer) -> Iterable[Problem]:
+    for row in rows(answer.text):
+        table, column = row["table_name"], row["column_name"]
+        end = min(row["column_end"], row["sequence_end"])
+        left = max(0, end - row["used"])
+        text = f"the key {table}.{column} has {left:,} of its {end:,} values left; after the last, inserts fail"
+        repairs = []
+        if row["sequence_end"] < LARGEST_BIGINT:
+            repairs.append(f"ALTER SEQUENCE {row['sequence_name']} AS bigint NO MAXVALUE")
+        if row["column_end"] < LARGEST_BIGINT:
+            repairs.append(f"ALTER TABLE {table} ALTER {column} TYPE bigint, which locks and rewrites it")
+        if repairs:
+            days = 0 if row["used"] >= URGENT * end else None
+            yield Problem(text, in_database(row["database_name"], "; ".join(repairs)), days)
 
 
 def in_database(database: str, sql: str) -> str:
