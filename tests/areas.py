@@ -228,6 +228,11 @@ AREAS = {
         "components/patroni/tuning */top operations/opening/run_record observe/*/sources/prometheus_events "
         "onhost/steps/sum_paths",
     ),
+    "outages": Area(
+        _in("daemons", "integer_keys"),
+        "observe/app_outages observe/visitors observe/connections */status_report onhost/steps/visitor_results "
+        "components/patroni/scripts/integer-keys",
+    ),
     "own-python": Area(
         _in("lab", "own_python"),
         "operations/deploy/build/interpreter operations/deploy/build/conda_forge operations/deploy/build/pythons "

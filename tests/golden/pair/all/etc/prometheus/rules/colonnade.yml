@@ -39,7 +39,8 @@ groups:
     labels:
       tier: cache
   - record: site:serves:bool
-    expr: min(tier:spare:count{tier=~"app|etcd|balancer|web|database"}) >= bool 0
+    expr: 0 * count(ALERTS{alertname="NoWorkerAnswers",alertstate="firing"}) or min(tier:spare:count{tier=~"app|etcd|balancer|web|database"})
+      >= bool 0
   - record: site:event:timestamp
     expr: topk by (kind) (50, max by (kind, subject, text, cause, at) (colonnade_event_timestamp_seconds or last_over_time(site:event:timestamp[30m]))
       > time() - 2592000)
@@ -73,6 +74,34 @@ groups:
 
         - Do not promote a second primary by hand. Servers without a majority refuse writes on purpose, so that no write is
         lost.'
+  - alert: NoWorkerAnswers
+    expr: max by (app) (label_replace(haproxy_backend_status{job="endpoints/metrics",proxy=~"app-.+",state="UP"}, "app", "$1",
+      "proxy", "app-(.+)")) == 0 and max by (app) (label_replace(label_replace(max by (server, unit) (label_replace(label_replace(node_systemd_unit_state{state="active",name=~"colonnade-[^-]+@[0-9]+b?[.]service"},
+      "unit", "$1", "name", "(.+)"), "unit", "$1$2", "name", "(.+@[0-9]+)[b-z]([.]service)")), "name", "$1", "unit", "(.+)"),
+      "app", "$1", "name", "colonnade-(.+)@.+")) == 1
+    for: 50s
+    labels:
+      severity: critical
+      tier: app
+    annotations:
+      summary: no worker of {{ $labels.app }} answers
+      description: Its workers run, and all of them fail their health checks. Visitors get errors or no answer.
+      runbook_url: docs/runbooks/NoWorkerAnswers.md
+      steps: 'Look at:
+
+        - `colonnade status` names the likely cause, and the command that helps.
+
+        - `colonnade top` shows the queries, locks, paths and clients that keep the workers busy.
+
+        - `colonnade logs --level error` shows the app''s tracebacks.
+
+        Do:
+
+        - If the workers hang: `colonnade restart`.
+
+        - If the failures started with a deploy: `colonnade rollback`.
+
+        - If a crawler overloads the app, add it to `deny_agents` or `deny` in `[access.NAME]`, and run `colonnade apply`.'
   - alert: EtcdNoLeader
     expr: etcd_server_has_leader == 0
     for: 30s
@@ -399,6 +428,8 @@ groups:
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
       steps: 'Look at:
 
+        - Do requests still fail? Then `colonnade status` names their paths, the likely cause and the command that helps.
+
         - When did the errors start? Compare with deploys and failovers on the dashboard.
 
         - Which requests fail, and why? `colonnade logs --level error` shows the 5xx responses and the app''s tracebacks.
@@ -426,6 +457,8 @@ groups:
         At this rate a month''s error budget is used up in 5 days.'
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
       steps: 'Look at:
+
+        - Do requests still fail? Then `colonnade status` names their paths, the likely cause and the command that helps.
 
         - When did the errors start? Compare with deploys and failovers on the dashboard.
 
@@ -641,7 +674,7 @@ groups:
       tier: app
     annotations:
       summary: worker {{ $labels.exported_server }} gets no requests
-      description: It has failed its health checks for a minute; the other workers take its requests.
+      description: It has failed its health checks for a minute. Healthy workers take its requests, if any are left.
       runbook_url: docs/runbooks/WorkerOut.md
       steps: 'Look at:
 
@@ -840,24 +873,26 @@ groups:
       tier: database
     annotations:
       summary: '{{ $labels.usename }} is at its limit of connections on {{ $labels.server }}'
-      description: '{{ $value | humanizePercentage }} are in use. Raise connections in [apps.{{ $labels.usename }}.database].'
+      description: '{{ $value | humanizePercentage }} are in use. `colonnade top` shows what holds them.'
       runbook_url: docs/runbooks/AppConnectionsFull.md
       steps: 'Look at:
 
-        - `colonnade check` prints the limit.
+        - `colonnade top` shows the limit, the connections of each unit, and the queries that run or wait for a lock.
 
         - `colonnade status` lists old copies of workers and processes, which keep their connections.
 
-        - In `colonnade psql --admin`: `SELECT usename, application_name, state, count(*) FROM pg_stat_activity GROUP BY 1,
-        2, 3;`
-
         Do:
+
+        - If queries wait for a lock, end its holder with the command that `colonnade top` prints.
+
+        - If most connections are idle, requests hang or the app leaks connections. `colonnade restart` frees them.
 
         - If old copies need not finish their work: `colonnade restart --kill-old`
 
         - Make the app''s own pool smaller. During a deploy the old and the new workers are connected at once.
 
-        - Or raise `connections` in `[apps.NAME.database]`, and run `colonnade apply`. The change can restart PostgreSQL.'
+        - If the app really needs more, raise `connections` in `[apps.NAME.database]`, and run `colonnade apply`. The change
+        can restart PostgreSQL.'
   - alert: BackupsPruned
     expr: (time() - max by (server) (colonnade_backup_pruned_timestamp_seconds{server=~"a|b"}) < 86400) unless on (server)
       ALERTS{alertname="ServerDown",alertstate="firing"}
@@ -1609,6 +1644,8 @@ groups:
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
       steps: 'Look at:
 
+        - Do requests still fail? Then `colonnade status` names their paths, the likely cause and the command that helps.
+
         - When did the errors start? Compare with deploys and failovers on the dashboard.
 
         - Which requests fail, and why? `colonnade logs --level error` shows the 5xx responses and the app''s tracebacks.
@@ -1636,6 +1673,8 @@ groups:
         At this rate a month''s error budget is used up in 30 days.'
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
       steps: 'Look at:
+
+        - Do requests still fail? Then `colonnade status` names their paths, the likely cause and the command that helps.
 
         - When did the errors start? Compare with deploys and failovers on the dashboard.
 
