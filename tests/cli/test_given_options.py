@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -9,7 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.cli.common.given_options import given, remember, verb_first, with_given_options
+from colonnade import cli
+from colonnade.cli.common.given_options import COMMAND, given, remember, verb_first, with_given_options
 
 
 @pytest.mark.parametrize(
@@ -53,12 +55,51 @@ def options() -> Iterator[None]:
         ("check -e a", "colonnade secrets set -e a S3_ID", "colonnade secrets set -e a S3_ID"),
         ("check -e a", "colonnade runs the app with its own server", "colonnade runs the app with its own server"),
         ("exec -- grep -e x", "colonnade status", "colonnade status"),
+        ("lab up", "colonnade restore --from-nothing", "colonnade restore -e lab --from-nothing"),
+        (
+            "lab up -f x",
+            "colonnade stand-by; colonnade lab ps",
+            "colonnade stand-by -e lab -f x; colonnade lab ps -f x",
+        ),
+        ("try", "colonnade secrets set A; colonnade try", "colonnade secrets set -e lab A; colonnade try"),
+        ("try -f x", "colonnade secrets set -e lab A", "colonnade secrets set -f x -e lab A"),
         ("deploy", "colonnade apply", "colonnade apply"),
     ],
 )
 def test_hints_repeat_them(options: None, typed: str, text: str, said: str) -> None:
     remember(typed.split())
     assert with_given_options(text) == said
+    assert with_given_options(said) == said
+
+
+@pytest.mark.parametrize(
+    ("path", "sudo_command", "hint"),
+    [
+        ("bin", "", "colonnade apply -e lab"),
+        ("elsewhere", "", "bin/colonnade apply -e lab"),
+        ("elsewhere", "/usr/bin/make demo", "sudo bin/colonnade apply -e lab"),
+        ("bin", "/bin/bash", "colonnade apply -e lab"),
+    ],
+)
+def test_a_hint_in_a_terminal_starts_the_same_program(options, tmp_path, monkeypatch, path, sudo_command, hint):
+    (tmp_path / "bin").mkdir()
+    (tmp_path / "bin/colonnade").touch(0o700)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("PATH", str(tmp_path / path))
+    monkeypatch.setenv("SUDO_COMMAND", sudo_command)
+    monkeypatch.setattr("os.geteuid", lambda: 0)
+    monkeypatch.setattr(sys, "argv", ["bin/colonnade"])
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
+    remember(["lab", "up"])
+    assert with_given_options("colonnade apply") == with_given_options(hint) == hint
+
+
+def test_no_verb_prints_a_command_without_them() -> None:
+    trees = [ast.parse(path.read_text()) for path in Path(cli.__file__).parent.glob("*.py")]
+    calls = [ast.unparse(node) for tree in trees for node in ast.walk(tree) if isinstance(node, ast.Call)]
+    hints = [call for call in calls if call.startswith(("print(", "typer.echo(")) and COMMAND.search(call)]
+    assert hints
+    assert [call for call in hints if "with_given_options(" not in call] == []
 
 
 def test_the_command_itself(tmp_path: Path) -> None:

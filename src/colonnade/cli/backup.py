@@ -34,7 +34,7 @@ def list_backups(
         print_json({"version": VERSION, "since": since and since.isoformat(), "backups": good, "corrupt": corrupt})
         return
     if not backups:
-        print("no backup yet: colonnade backup now")
+        print(with_given_options("no backup yet: colonnade backup now"))
         return
     print(ROW.format("END", "TYPE", "ON", "SIZE"))
     for backup in backups:
@@ -44,7 +44,7 @@ def list_backups(
     if since:
         print(f"The database can be restored to any second since {describe_moment(since)}.")
     else:
-        print("This database has no good backup: colonnade backup now")
+        print(with_given_options("This database has no good backup: colonnade backup now"))
 
 
 @app.command()

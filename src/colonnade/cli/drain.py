@@ -8,6 +8,7 @@ from typing import Annotated
 import typer
 
 from colonnade.cli.common.completion import server_names
+from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.session import open_session
 from colonnade.operations import drain as operation
@@ -26,7 +27,7 @@ def drain(
 ) -> None:
     """Take a server out of rotation. It gets no new requests, in-flight requests finish, and its primaries move."""
     asyncio.run(operation.drain(open_session(file, environment), name, within))
-    print(f"{name} is drained, until: colonnade undrain {name}")
+    print(with_given_options(f"{name} is drained, until: colonnade undrain {name}"))
 
 
 def undrain(name: NameArgument, file: FileOption = DEFAULT_FILE, environment: EnvironmentOption = None) -> None:

@@ -8,6 +8,7 @@ from typing import Annotated
 import typer
 
 from colonnade.cli.common.completion import server_names
+from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import log, open_session, print_json
 from colonnade.cli.output.patch import as_document, as_text
@@ -55,7 +56,7 @@ def patch(
         if output == "json":
             print_json(as_document(site, turns, outcome))
         elif not outcome.stopped:
-            print(as_text(site, turns) if dry_run else summary(site, outcome))
+            print(with_given_options(as_text(site, turns) if dry_run else summary(site, outcome)))
 
     if dry_run:
         # What would happen, then what is in the way of it.

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from colonnade.cli.common.app_option import AppOption, selected_app
+from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.output.releases import as_document, as_text
@@ -30,7 +31,7 @@ def releases(
         return
     if state.intent:
         log(f"{state.intent.who} left a deploy of {state.intent.target} unfinished: deploy again, or roll back")
-    print(as_text(which.name, state))
+    print(with_given_options(as_text(which.name, state)))
 
 
 async def _survey(session: Session, app: App) -> AppState:

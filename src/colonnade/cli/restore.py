@@ -80,7 +80,7 @@ def restore(
             print(f"{session.site.name} is back, after {perf_counter() - started:.0f} s")
         elif beside and moment:
             newest = asyncio.run(restore_beside.restore_beside(session, moment))
-            print(f"last commit in it: {newest}\nread it: colonnade psql --beside")
+            print(with_given_options(f"last commit in it: {newest}\nread it: colonnade psql --beside"))
         else:
             request = RestoreRequest(moment, release, without_undo, tuple(lost or ()))
             restored = asyncio.run(restore_in_place(session, request, yes=yes))

@@ -148,7 +148,7 @@ def unshare(
     name = operators.operators(loaded)[key]
     operators.unshare(loaded, key)
     typer.echo(f"{name or key} cannot open {_file(loaded)} from now on, but can still open older copies.", err=True)
-    typer.echo("Replace what is in them: colonnade secrets rotate all, then the values that you have set", err=True)
+    _log("Replace what is in them: colonnade secrets rotate all, then the values that you have set")
 
 
 @app.command("operators")

@@ -53,7 +53,7 @@ def try_apps(
     yes: YesOption = False,
     output: OutputOption = "text",
 ) -> None:
-    """Run the apps on one throwaway server, and report what they lack. Requires root, or --on."""
+    """Run the apps on one throwaway server, and report what they lack. Calls sudo, unless --on is given."""
     spec, operator = load(file, LAB), replace(terminal(), apply_progress=partial(set_up_progress, log))
     if run is not None:
         session = _running(spec, on, operator).session(spec, operator)
@@ -75,7 +75,7 @@ def try_apps(
     if output == "json":
         print_json(as_document(report, path))
     else:
-        print(summary(report, path))
+        print(with_given_options(summary(report, path)))
     if not trial.has_ended_round and not report.open:
         raise typer.Exit(Exit.INTERRUPTED)
     if report.open:

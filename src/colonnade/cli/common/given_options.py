@@ -6,6 +6,7 @@ import re
 import shlex
 from collections.abc import Sequence
 
+from colonnade.cli.common.program_name import program_name
 from colonnade.cli.common.verbs import GROUPS, VERBS
 
 SITE = {"-e": "-e", "--environment": "-e", "-f": "-f", "--file": "-f"}
@@ -13,7 +14,11 @@ WITH_VALUE = (*SITE, "-o", "--output")
 ALONE = ("-y", "--yes")
 WITHOUT_SITE = ("explain", "init", "schema")
 ALONE_VERBS = [verb for verb in VERBS if verb not in GROUPS]
-COMMAND = re.compile(rf"\bcolonnade ((?:{'|'.join(GROUPS)}) [a-z-]+|{'|'.join(ALONE_VERBS)})(?![a-z-])(?! -[ef])")
+IN_LAB = ("lab", "try")
+"""These verbs have no `-e`, and always mean the lab."""
+VERB = rf"(?:{'|'.join(GROUPS)}) [a-z-]+|{'|'.join(ALONE_VERBS)}"
+# A command with a path or with sudo is complete already.
+COMMAND = re.compile(rf"(?<!/)(?<!sudo )\bcolonnade (?P<verb>{VERB})(?![a-z-])(?=(?P<options>(?: -[ef] \S+)*))")
 given: dict[str, str] = {}
 """Of this run: `-e` and `-f` with their values."""
 
@@ -40,6 +45,8 @@ def _length(word: str) -> int:
 def remember(words: Sequence[str]) -> None:
     """For the hints of this run. What comes after `--` belongs to another command."""
     given.clear()
+    if words and words[0] in IN_LAB:
+        given["-e"] = "lab"
     arguments = list(words[: words.index("--")] if "--" in words else words)
     for i, word in enumerate(arguments):
         name, _, value = word.partition("=") if word.startswith("--") else (word[:2], "", word[2:])
@@ -49,11 +56,17 @@ def remember(words: Sequence[str]) -> None:
 
 def with_given_options(text: str) -> str:
     """Commands in a message, so that they mean the site that this run is about."""
-    return COMMAND.sub(_repeated, text) if given else text
+    return COMMAND.sub(_repeated, text)
 
 
 def _repeated(match: re.Match[str]) -> str:
-    verb = match[1].partition(" ")[0]
-    names = () if verb in WITHOUT_SITE else ("-f",) if verb in ("lab", "try") else ("-e", "-f")
-    words = [match[0], *(f"{name} {shlex.quote(given[name])}" for name in names if name in given)]
-    return " ".join(words)
+    verb = match["verb"].partition(" ")[0]
+    options = [f"{name} {shlex.quote(given[name])}" for name in _lacking(verb, match["options"]) if name in given]
+    return " ".join([program_name(), match["verb"], *options])
+
+
+def _lacking(verb: str, options: str) -> tuple[str, ...]:
+    """Returns the options that a suggested command takes from this run. A command with `-f` names its site itself."""
+    if verb in WITHOUT_SITE or " -f " in options:
+        return ()
+    return ("-f",) if verb in IN_LAB or options else ("-e", "-f")
