@@ -16,7 +16,7 @@ from colonnade.model.vault import Vault
 from colonnade.observe.visitor_cas import visitor_cas
 from colonnade.operations.operator import Operator
 from colonnade.spec import Loaded, load
-from colonnade.spec.atomic_files import rewrite
+from colonnade.spec.atomic_files import make_parents, rewrite
 from colonnade.spec.lab_network import save_lab_host_numbers
 from colonnade.spec.secrets.store import open_vault, read_vault
 
@@ -58,7 +58,8 @@ class Session:
     def with_ca(self) -> Session:
         """Writes the CA's certificate to a file, for curl and browsers."""
         if not self.ca_path.exists() or self.ca_path.read_text() != self.vault.ca_certs:
-            self.ca_path.parent.mkdir(parents=True, exist_ok=True)
+            make_parents(self.loaded.state)
+            self.loaded.state.mkdir(exist_ok=True)
             self.ca_path.touch()
             rewrite(self.ca_path, self.vault.ca_certs.encode())
         return self

@@ -45,9 +45,21 @@ def rewrite(path: Path, content: bytes) -> None:
 def private_folder(path: Path) -> None:
     """Makes a folder that only its owner may enter; one that is there stays as it is."""
     try:
-        path.mkdir(mode=0o700, parents=True, exist_ok=True)
+        make_parents(path)
+        path.mkdir(mode=0o700, exist_ok=True)
     except OSError as error:
         raise UserError(str(path), f"cannot be created: {error.strerror}", "make this folder writable") from None
+
+
+def make_parents(path: Path) -> None:
+    """Creates the folders above the path. Root gives them to the owner of the project, whose commands need them too."""
+    for folder in reversed(path.parents):
+        if not folder.exists():
+            folder.mkdir(exist_ok=True)
+            above = folder.parent.stat()
+            # Only root may, and only on a file system that has owners.
+            with suppress(OSError):
+                os.chown(folder, above.st_uid, above.st_gid, follow_symlinks=False)
 
 
 @contextmanager

@@ -9,7 +9,7 @@ from typing import Any
 
 from colonnade.model.document_versions import read_document
 from colonnade.onhost.lib.document_versions import is_newer, stamp
-from colonnade.spec.atomic_files import replace
+from colonnade.spec.atomic_files import make_parents, replace
 
 
 def load_by_server(file: Path) -> dict[str, Any]:
@@ -21,7 +21,8 @@ def save_by_server(file: Path, values: Mapping[str, Any]) -> None:
     """Leaves the file of a newer colonnade alone: a command that changes nothing may have read it."""
     old, new = _document(file), stamp(file.name, {"servers": dict(values)})
     if old != new and not is_newer(file.name, old):
-        file.parent.mkdir(parents=True, exist_ok=True)
+        make_parents(file.parent)
+        file.parent.mkdir(exist_ok=True)
         replace(file, json.dumps(new, indent=1).encode())
 
 
