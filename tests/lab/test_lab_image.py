@@ -63,20 +63,46 @@ def test_deb822_sources_fold_lines_and_leave_out_the_disabled() -> None:
 
 def test_the_image_comes_from_this_computers_mirror_not_from_a_vendor() -> None:
     assert mirror.image_sources(list(mirror.parse_list(ONE_LINE)), "trixie") == (
-        "deb http://example.org/debian/ trixie main",
-        "deb http://example.org/debian/ trixie-updates main",
-        "deb http://example.org/security trixie-security main",
+        f"deb [signed-by={mirror.KEYRING}] http://example.org/debian/ trixie main",
+        f"deb [signed-by={mirror.KEYRING}] http://example.org/debian/ trixie-updates main",
+        f"deb [signed-by={mirror.KEYRING}] http://example.org/security trixie-security main",
     )
 
 
 def test_security_is_left_out_where_this_computer_has_none() -> None:
     entries = mirror.image_sources([mirror.Source("http://example.org/debian", "sid")], "trixie")
-    assert [entry.split()[2] for entry in entries] == ["trixie", "trixie-updates"]
+    assert [entry.split()[-2] for entry in entries] == ["trixie", "trixie-updates"]
 
 
-def test_no_mirror_is_said_so() -> None:
-    with pytest.raises(UserError, match="no Debian mirror"):
-        mirror.image_sources([mirror.Source("http://example.org/vendor", "stable-tools")], "trixie")
+BROWSER = "deb https://browser.example/deb stable main\n"
+UBUNTU = "deb http://ubuntu.example/ubuntu noble main\ndeb http://ubuntu.example/ubuntu noble-updates main\n"
+VENDOR = "deb http://vendor.example/debian trixie main\n"
+ORIGINS = {"vendor.example_debian": "Vendor", "own.example:81_a%5fb": "Debian", "_etc_apt_debian.list": "Debian"}
+
+
+@pytest.mark.parametrize(
+    ("lines", "uri"),
+    [
+        ("", "default"),
+        (BROWSER + VENDOR + UBUNTU, "default"),
+        (BROWSER + VENDOR + "deb http://own.example/debian trixie main", "http://own.example/debian"),
+        (VENDOR + "deb http://u:p@own.example:81/a_b/ trixie main", "http://u:p@own.example:81/a_b/"),
+        (VENDOR + "deb mirror+file:///etc/apt/debian.list trixie main", "mirror+file:///etc/apt/debian.list"),
+        ("deb cdrom:[Debian 13]/ trixie main\ndeb http://own.example/debian trixie main", "http://own.example/debian"),
+        (BROWSER + "deb http://own.example sid main\ndeb http://own.example sid-updates main", "http://own.example"),
+    ],
+)
+def test_only_debian_counts_as_a_mirror(tmp_path, monkeypatch, lines, uri):
+    monkeypatch.setattr(mirror, "default_sources", lambda: [mirror.Source("default", "stable")])
+    (tmp_path / "sources.list").write_text(lines)
+    for name, origin in ORIGINS.items():
+        (tmp_path / f"{name}_dists_trixie_InRelease").write_text(f"Hash: SHA256\n\nOrigin: {origin}\n")
+    assert mirror.mirrors(mirror.host_sources(tmp_path, tmp_path)) == {mirror.MAIN: uri}
+
+
+def test_a_companys_copy_of_debian_keeps_its_own_key():
+    sources = [mirror.Source("http://own.example", suite, "Company") for suite in ("trixie", "trixie-updates")]
+    assert mirror.image_sources(sources, "trixie")[0] == "deb http://own.example trixie main"
 
 
 def test_both_kinds_of_file_are_read_in_apts_order(tmp_path: Path) -> None:
@@ -193,6 +219,8 @@ def test_a_machine_cannot_change_its_debian(shop):
     [
         ("E: Unable to locate package postgresql-99", "has no package postgresql-99"),
         ("E: Package 'postgresql-99' has no installation candidate", "has no package postgresql-99"),
+        ("W: GPG error: NO_PUBKEY 6ED0E7B82643E131", "lacks the key"),
+        ("E: cannot mount /proc", "what mmdebstrap reports"),
         ("dpkg: error: No space left on device", "the disk is full"),
         ("W: Failed to fetch InRelease\nE: Unable to locate package nginx", "apt-get update"),
     ],

@@ -166,7 +166,12 @@ def _failure(lines: list[str]) -> UserError:
     if unknown and "Failed to fetch" not in output:
         hint = "take out the key of the spec that needs it, such as a version of PostgreSQL or an extension"
         return UserError("image", f"the machines' Debian has no package {', '.join(unknown)}", hint, detail=detail)
-    hint = "check that this computer's own `apt-get update` works"
+    if "NO_PUBKEY" in output or "Missing key" in output:
+        hint = f"install {mirror.KEYRING.stem} of Debian 12 or later"
+        return UserError("image", f"{mirror.KEYRING} lacks the key that signs the mirror", hint, detail=detail)
+    hint = "correct what mmdebstrap reports below, and run the command again"
+    if "Failed to fetch" in output:
+        hint = "check that this computer reaches the mirror below, with the same proxy as for `apt-get update`"
     return UserError("image", "Debian could not be installed into the image", hint, detail=detail)
 
 
