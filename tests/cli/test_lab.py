@@ -22,6 +22,7 @@ secrets = ["TOKEN"]
 def test_a_secret_that_is_not_set_refuses_nothing(line, tmp_path, monkeypatch):
     (verb, *names), calls = line.split(), []
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
+    monkeypatch.setattr(commands, "obtain_root", lambda log: None)
     monkeypatch.setattr(lab, verb, lambda spec, *names, **_: calls.append((spec.site, spec.all[0].name, *names)) or ())
     (tmp_path / "colonnade.toml").write_text(SPEC)
     getattr(commands, verb)(*names, file=tmp_path / "colonnade.toml")

@@ -8,7 +8,7 @@ import pytest
 
 from colonnade import lab
 from colonnade.errors import UserError
-from colonnade.lab import commands, host, network, nspawn, processes, reboot, spec
+from colonnade.lab import commands, network, nspawn, processes, reboot, spec, sudo
 from tests.lab.stand_ins import stand_in
 
 SITE = "stand-in"
@@ -18,7 +18,10 @@ SITE = "stand-in"
 def labs(tmp_path, monkeypatch):
     """Two labs without machines or a network."""
     monkeypatch.setattr(spec, "LABS", tmp_path)
-    monkeypatch.setattr(host, "require_root", lambda: None)
+    monkeypatch.setattr(sudo, "is_root", lambda: True)
+    # As in the Python of conda-forge.
+    monkeypatch.delattr("os.pidfd_open", raising=False)
+    monkeypatch.delattr("signal.pidfd_send_signal", raising=False)
     monkeypatch.setattr(lab.lab.package_source, "stop", lambda site: None)
     for site in (SITE, "other"):
         (tmp_path / site).mkdir()
@@ -36,7 +39,7 @@ def test_commands_and_their_helpers_have_ended_when_the_network_goes(monkeypatch
             with pytest.raises(UserError, match="is deleting its lab"):
                 commands.register(SITE)
 
-        monkeypatch.setattr(network, "remove", remove)
+        monkeypatch.setattr(network, "remove_bridge", remove)
         lab.down(SITE, lines.append)
     assert seen == [(-ended_by, True, False, False)]
     assert lines[0].startswith(f"ending process {command.pid}, which uses the lab")
@@ -44,7 +47,7 @@ def test_commands_and_their_helpers_have_ended_when_the_network_goes(monkeypatch
 
 def test_the_network_stays_while_a_command_does_not_end(monkeypatch):
     monkeypatch.setattr(commands, "_send", lambda *_: None)
-    monkeypatch.setattr(network, "remove", lambda bridge: pytest.fail("the network is gone"))
+    monkeypatch.setattr(network, "remove_bridge", lambda bridge: pytest.fail("the network is gone"))
     with stand_in(SITE) as (command, *_), pytest.raises(UserError, match="still uses the lab") as error:
         lab.down(SITE)
     assert f"ps {command.pid}" in error.value.hint

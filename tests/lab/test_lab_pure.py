@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import errno
 import json
-import os
 import shutil
 import threading
 from dataclasses import replace
@@ -15,7 +14,7 @@ import pytest
 from colonnade.cli.common.session import Session
 from colonnade.cli.lab import packages
 from colonnade.errors import UserError
-from colonnade.lab import cgroups, host, keys, locks, network, owner, processes, spec
+from colonnade.lab import apt_sources, cgroups, host, keys, locks, network, owner, processes, requirements, spec
 from colonnade.spec import load
 from tests.sites import EXAMPLES, VAULT
 
@@ -115,11 +114,12 @@ def test_a_full_disk_is_found_out_before_anything_is_made(tmp_path: Path) -> Non
 def test_missing_tools_are_named_by_their_packages(
     monkeypatch: pytest.MonkeyPatch, installer: set[str], hint: str
 ) -> None:
-    monkeypatch.setattr(os, "geteuid", lambda: 0)
+    monkeypatch.delenv("SUDO_USER", raising=False)
+    monkeypatch.setattr(apt_sources, "KEYRING", Path(__file__))
     present = {"systemd-nspawn", "mount", *installer}
     monkeypatch.setattr(shutil, "which", lambda tool, path: tool if tool in present else None)
     with pytest.raises(UserError, match="lacks iproute2, mmdebstrap") as caught:
-        host.require()
+        requirements.require_packages()
     assert caught.value.hint == hint
 
 
@@ -131,11 +131,12 @@ def test_a_network_in_use_is_named_with_its_interface(monkeypatch: pytest.Monkey
     assert "another name in colonnade.lab.toml" in caught.value.hint
 
 
-def test_only_root_has_a_lab(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(os, "geteuid", lambda: 1000)
-    with pytest.raises(UserError) as caught:
-        host.require()
-    assert "sudo" in caught.value.hint
+def test_ubuntu_is_told_to_install_debians_keys(monkeypatch, tmp_path):
+    monkeypatch.setenv("SUDO_USER", "dev")
+    monkeypatch.setattr(apt_sources, "KEYRING", tmp_path / apt_sources.KEYRING.name)
+    monkeypatch.setattr(host, "is_installed", lambda tool: tool != "dnf")
+    with pytest.raises(UserError, match=r"try: sudo apt-get install debian-archive-keyring$"):
+        requirements.require_packages()
 
 
 def test_control_groups_are_found_in_both_layouts() -> None:

@@ -15,6 +15,7 @@ from typing import Annotated
 import typer
 
 from colonnade.cli.common.completion import drill_names
+from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.lab import spec_of
@@ -35,6 +36,7 @@ from colonnade.drill.report.html import as_html
 from colonnade.drill.report.text import as_text
 from colonnade.drill.target import DrillTarget
 from colonnade.errors import Exit, UserError
+from colonnade.lab.sudo import obtain_root
 from colonnade.model.fault import Fault
 from colonnade.model.site import Role
 from colonnade.model.sizes import UNITS
@@ -115,6 +117,7 @@ def run_drills(
         _require_alone(
             names, {"--runs": runs != 1 or None, "--hold": hold, "--data": data, "--error-budget": error_budget}
         )
+        _obtain_machines(target)
         measured = asyncio.run(capacity.measure_capacity(target, session.loaded.listed, first, log, require))
         _report_capacity(measured, report or _new_folder(session), output)
         raise typer.Exit(Exit.OK if measured.verdict is Verdict.PASS else Exit.FAILED)
@@ -125,6 +128,7 @@ def run_drills(
     planned = [Run(drill, first + number, budget) for drill in drills for number in range(runs)]
     folder = report or _new_folder(session)
     ended: list[Outcome] = []
+    _obtain_machines(target)
     try:
         asyncio.run(run_all(target, planned, log, require, ended.append))
     finally:
@@ -133,6 +137,12 @@ def run_drills(
         if ended:
             _report_campaign(campaign, folder, output)
     raise typer.Exit(Exit.OK if campaign.verdict is Verdict.PASS else Exit.FAILED)
+
+
+def _obtain_machines(target: DrillTarget) -> None:
+    """Lets sudo ask for its password before the load begins."""
+    if target.lab:
+        obtain_root(log)
 
 
 def drill_target(session: Session) -> DrillTarget:
@@ -201,7 +211,7 @@ def _require_permission(target: DrillTarget, typed: str) -> None:
 
 def _report_campaign(campaign: Campaign, folder: Path, output: str) -> None:
     _write_report(campaign, folder)
-    print_json(as_document(campaign)) if output == "json" else print(as_text(campaign))
+    print_json(as_document(campaign)) if output == "json" else print(with_given_options(as_text(campaign)))
     log(f"report: {folder / 'report.html'}")
 
 
@@ -210,7 +220,7 @@ def _report_capacity(measured: Capacity, folder: Path, output: str) -> None:
     if output == "json":
         print_json(document)
     else:
-        print(clean(measured.sentence))
+        print(with_given_options(clean(measured.sentence)))
     _write_pages(folder, capacity_page(measured), document)
     log(f"report: {folder / 'report.html'}")
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import shlex
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
@@ -21,6 +20,8 @@ from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.deploy import deploy_apps
 from colonnade.components.public_certificates.api import ordered_names
 from colonnade.lab import front, internet, provider, quota, rough
+from colonnade.lab.requirements import require_fit_computer
+from colonnade.lab.sudo import obtain_root
 from colonnade.model.container_image import SHELL_PACKAGE
 from colonnade.model.resources import Package
 from colonnade.observe.status_json import dashboard_url
@@ -54,7 +55,7 @@ KeepBucketOption = Annotated[
     bool, typer.Option("--keep-bucket", help="keep the lab's bucket for the next `lab up`, as after a total loss")
 ]
 
-app = typer.Typer(help="Run the same site on machines of this computer. Requires root.", no_args_is_help=True)
+app = typer.Typer(help="Run the same site on machines of this computer. Calls sudo.", no_args_is_help=True)
 
 
 def spec_of(session: Session) -> lab.LabSpec:
@@ -92,6 +93,13 @@ def _without_packages(loaded: Loaded) -> lab.LabSpec:
     )
 
 
+def _open_lab(file: Path) -> lab.LabSpec:
+    """Returns the spec's machines, once this command has root for them."""
+    spec = _without_packages(load(file, LAB))
+    obtain_root(log)
+    return spec
+
+
 def packages(session: Session, suite: str | None = None) -> tuple[str, ...]:
     """Of all servers, or of those with this Debian, which lacks some packages of the others."""
     suites, servers = session.loaded.suites, session.known_design().servers.items()
@@ -108,7 +116,10 @@ def up(
 ) -> None:
     """Create the machines, apply the spec and deploy the apps. May be called again at any time."""
     started = perf_counter()
-    make_up_keys(load(file, LAB))
+    loaded = load(file, LAB)
+    obtain_root(log)
+    require_fit_computer()
+    make_up_keys(loaded)
     session = open_session(file, LAB)
     rough.smooth(session.site.name)
     if lab.exists(session.site.name):
@@ -120,8 +131,7 @@ def up(
         if is_rough:
             rough.roughen(spec_of(session), log)
         print(f"{session.site.name} has bare machines after {perf_counter() - started:.0f} s")
-        options = shlex.join(["-e", LAB] if file == DEFAULT_FILE else ["-e", LAB, "-f", str(file)])
-        log(f"next: colonnade apply {options}, then colonnade deploy {options}")
+        log("next: colonnade apply, then colonnade deploy")
         return
     check_apps(session)
     targets = build_targets(session)
@@ -143,6 +153,7 @@ def up(
 
 def rescale(file: Path, environment: str | None) -> None:
     """For a spec that was edited a moment ago: machines come before the apply, and go after it."""
+    obtain_root(log)
     session = _converge(open_session(file, LAB), environment)
     spec = spec_of(session)
     # New servers get the size of the others.
@@ -195,7 +206,7 @@ def host_numbers_of(session: Session) -> dict[str, str]:
 @app.command()
 def down(file: FileOption = DEFAULT_FILE, keep_bucket: KeepBucketOption = False) -> None:
     """Delete the machines and the lab's bucket; the image stays for the next time."""
-    spec = _without_packages(load(file, LAB))
+    spec = _open_lab(file)
     lab.down(spec, log, keep_bucket=keep_bucket)
     delete_lab_host_numbers(spec.state)
 
@@ -203,7 +214,7 @@ def down(file: FileOption = DEFAULT_FILE, keep_bucket: KeepBucketOption = False)
 @app.command()
 def ps(file: FileOption = DEFAULT_FILE, output: OutputOption = "text") -> None:
     """List the machines."""
-    machines = lab.ps(_without_packages(load(file, LAB)))
+    machines = lab.ps(_open_lab(file))
     if output == "json":
         print_json(
             [
@@ -220,28 +231,30 @@ def ps(file: FileOption = DEFAULT_FILE, output: OutputOption = "text") -> None:
 @app.command()
 def stop(name: NameArgument, file: FileOption = DEFAULT_FILE) -> None:
     """Stop a machine at once, as in a power failure."""
-    lab.stop(_without_packages(load(file, LAB)), name)
+    lab.stop(_open_lab(file), name)
 
 
 @app.command()
 def pause(name: NameArgument, file: FileOption = DEFAULT_FILE) -> None:
     """Pause a machine, as a hypervisor would. `lab start` resumes it."""
-    lab.pause(_without_packages(load(file, LAB)), name)
+    lab.pause(_open_lab(file), name)
 
 
 @app.command()
 def start(name: NameArgument, file: FileOption = DEFAULT_FILE) -> None:
     """Start a stopped machine on its old disk, or let a paused one go on."""
-    lab.start(spec_of(open_session(file, LAB)), name)
+    spec = spec_of(open_session(file, LAB))
+    obtain_root(log)
+    lab.start(spec, name)
 
 
 @app.command()
 def cut(name: NameArgument, file: FileOption = DEFAULT_FILE) -> None:
     """Disconnect a server's network."""
-    lab.cut(_without_packages(load(file, LAB)), name)
+    lab.cut(_open_lab(file), name)
 
 
 @app.command()
 def heal(name: NameArgument, file: FileOption = DEFAULT_FILE) -> None:
     """Reconnect a server's network."""
-    lab.heal(_without_packages(load(file, LAB)), name)
+    lab.heal(_open_lab(file), name)

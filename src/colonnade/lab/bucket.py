@@ -8,6 +8,7 @@ from pathlib import Path
 
 from colonnade.lab import host, locks, network, nspawn, s3_server, services
 from colonnade.lab.spec import LabSpec, Machine, site_folder
+from colonnade.lab.sudo import as_root
 
 NAME = ".bucket"
 """No server can have this name."""
@@ -18,6 +19,7 @@ def folder_of(site: str) -> Path:
     return BUCKETS / site_folder(site).name
 
 
+@as_root
 def start(spec: LabSpec, address: str, names: Iterable[str], secret_keys: Mapping[str, str], log: host.Log) -> str:
     """Returns the server's CA as PEM, once these buckets take writes. A server that runs with these keys goes on.
 

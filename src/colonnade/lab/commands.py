@@ -16,7 +16,7 @@ from pathlib import Path
 from time import monotonic
 
 from colonnade.errors import Exit, UserError
-from colonnade.lab import host, processes
+from colonnade.lab import host, pidfd, processes
 from colonnade.lab.spec import bridge_record
 
 # Seconds for a command to end as after Ctrl-C.
@@ -97,7 +97,7 @@ def _opened(stack: ExitStack, pids: Iterable[int]) -> list[int]:
     descriptors = []
     for pid in pids:
         with suppress(ProcessLookupError):
-            descriptors.append(os.pidfd_open(pid))
+            descriptors.append(pidfd.open_process(pid))
             stack.callback(os.close, descriptors[-1])
     return descriptors
 
@@ -106,7 +106,7 @@ def _send(descriptors: list[int], number: int) -> None:
     """Sends the signal, and waits until the processes have ended or PATIENCE is over."""
     for descriptor in descriptors:
         with suppress(ProcessLookupError):
-            signal.pidfd_send_signal(descriptor, number)
+            pidfd.send_signal(descriptor, number)
     deadline = monotonic() + PATIENCE
     for descriptor in descriptors:
         select.select([descriptor], [], [], max(0.0, deadline - monotonic()))

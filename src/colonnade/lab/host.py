@@ -1,10 +1,11 @@
-"""Running this computer's own tools, and what the lab needs of it."""
+"""Running this computer's own tools."""
 
 from __future__ import annotations
 
 import os
 import shutil
 import subprocess
+import sys
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
@@ -13,7 +14,7 @@ from colonnade.errors import UserError
 Log = Callable[[str], None]
 """Takes one short line of progress."""
 
-PACKAGE_OF = {"mmdebstrap": "mmdebstrap", "systemd-nspawn": "systemd-container", "ip": "iproute2", "mount": "mount"}
+USE_A_VM = "run the lab in a virtual machine with Debian 13: docs/lab.md"
 ADMIN_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
@@ -38,30 +39,24 @@ def environment(**extra: str) -> dict[str, str]:
     return {**os.environ, "PATH": f"{os.environ.get('PATH', '')}:{ADMIN_PATH}", "LC_ALL": "C.UTF-8", **extra}
 
 
-def require() -> None:
-    """Raises UserError unless this computer can hold a lab: root, and the tools installed."""
-    require_root()
-    missing = sorted({package for tool, package in PACKAGE_OF.items() if not _is_installed(tool)})
-    if missing:
-        raise UserError("lab", f"this computer lacks {', '.join(missing)}", install_hint(missing))
+def require_linux() -> None:
+    if sys.platform != "linux":
+        raise UserError("lab", "the machines need Linux", USE_A_VM)
 
 
 def install_hint(packages: Sequence[str]) -> str:
     names = " ".join(packages)
+    sudo = "sudo " if "SUDO_USER" in os.environ else ""
     # Fedora has apt as well, since mmdebstrap needs it.
-    if _is_installed("dnf"):
-        return f"dnf install {names.replace('iproute2', 'iproute')}"
-    return f"apt-get install {names}" if _is_installed("apt-get") else f"install {names}, as Debian calls them"
-
-
-def require_root() -> None:
-    if os.geteuid() != 0:
-        raise UserError("lab", "the lab needs root: it starts machines and makes a network", "run it with sudo")
+    if is_installed("dnf"):
+        names = names.replace("iproute2", "iproute").replace("debian-archive-keyring", "debian-keyring")
+        return f"{sudo}dnf install {names}"
+    return f"{sudo}apt-get install {names}" if is_installed("apt-get") else f"install {names}, as Debian calls them"
 
 
 def require_space(folder: Path, needed: int, purpose: str) -> None:
     """Raises UserError unless the disk holding `folder` has `wanted` bytes free."""
-    free = shutil.disk_usage(_existing(folder)).free
+    free = shutil.disk_usage(nearest_existing(folder)).free
     if free < needed:
         problem = f"{purpose} needs {megabytes(needed)} and only {megabytes(free)} are free"
         raise UserError(str(folder), problem, "free some space, or take another lab down")
@@ -82,9 +77,9 @@ def last_lines(lines: Sequence[str], count: int = 12) -> str:
     return "\n".join(lines[-count:])
 
 
-def _is_installed(tool: str) -> bool:
+def is_installed(tool: str) -> bool:
     return shutil.which(tool, path=environment()["PATH"]) is not None
 
 
-def _existing(folder: Path) -> Path:
+def nearest_existing(folder: Path) -> Path:
     return next(path for path in (folder, *folder.parents) if path.exists())

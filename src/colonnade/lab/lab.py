@@ -22,21 +22,24 @@ from colonnade.lab import (
     package_source,
     processes,
     quota,
+    requirements,
     root_filesystem,
     rough,
 )
 from colonnade.lab.spec import LabSpec, Machine, MachineState, bridge_record, machines_on_disk, site_folder
+from colonnade.lab.sudo import as_root
 
 AT_ONCE = 16
 """Machines booted at a time; each is half a second of work for machine core."""
 
 
+@as_root
 def up(spec: LabSpec, log: host.Log) -> None:
     """Every machine of the spec runs and answers SSH; machines no longer in it are deleted. Idempotent.
 
     Raises UserError when this computer cannot hold the lab or a machine does not start.
     """
-    host.require()
+    requirements.require_fit_computer()
     host.fill_machine_id()
     with locks.lab_lock(spec.site):
         owner.claim(spec)
@@ -50,6 +53,7 @@ def up(spec: LabSpec, log: host.Log) -> None:
     image.prune(root_filesystem.images_used())
 
 
+@as_root
 def require_own(spec: LabSpec) -> None:
     """Raises UserError if a lab with this name was made for another spec."""
     if exists(spec.site):
@@ -57,13 +61,13 @@ def require_own(spec: LabSpec) -> None:
             owner.claim(spec)
 
 
+@as_root
 def down(spec: LabSpec | str, log: host.Log | None = None, *, keep_bucket: bool = False) -> None:
     """Deletes the lab's machines with their disks, its bucket and its network; also those of a broken lab.
 
     First ends the commands that use the lab. A site's name can be given instead of its spec. The image stays for the
     next time, and so does the operator's key.
     """
-    host.require_root()
     site = spec if isinstance(spec, str) else spec.site
     if exists(site):
         # Before the lock too, which a drill needs to undo its fault.
@@ -73,13 +77,13 @@ def down(spec: LabSpec | str, log: host.Log | None = None, *, keep_bucket: bool 
             _run_on_each(machines_on_disk(site), _delete)
             package_source.stop(site)
             bucket.stop(site)
-            network.remove(_recorded_bridge(site))
+            network.remove_bridge(_recorded_bridge(site))
             _delete_site(site)
         (log or _no_log)(f"{site}: gone")
     if not keep_bucket:
         bucket.delete(site)
     if isinstance(spec, LabSpec):
-        network.remove(spec.bridge)
+        network.remove_bridge(spec.bridge)
         spec.known_hosts.unlink(missing_ok=True)
 
 
@@ -88,6 +92,7 @@ def exists(site: str) -> bool:
     return site_folder(site).is_dir()
 
 
+@as_root
 def removed_machines(spec: LabSpec, addresses: Mapping[str, str]) -> tuple[tuple[str, str], ...]:
     """Names and addresses of machines that run here and that the spec does not name."""
     table, names = processes.all_processes(), {machine.name for machine in spec.all}
@@ -100,16 +105,17 @@ def removed_machines(spec: LabSpec, addresses: Mapping[str, str]) -> tuple[tuple
     return tuple((machine.name, machine.address) for machine in machines if _state(machine, table).state == "running")
 
 
+@as_root
 def ps(spec: LabSpec) -> tuple[MachineState, ...]:
     """What each machine is doing, in the order of the spec."""
-    host.require_root()
     table = processes.all_processes()
     return tuple(_state(machine, table) for machine in spec.all)
 
 
+@as_root
 def stop(spec: LabSpec, name: str) -> None:
     """The server is lost: its power fails. Returns when it is off the network; its disk keeps what was flushed."""
-    machine = _named(spec, name)
+    machine = spec.named(name)
     with locks.machine_lock(machine):
         # First, or clients would get the errors of the disk.
         network.disconnect(machine)
@@ -121,12 +127,13 @@ def stop(spec: LabSpec, name: str) -> None:
             root_filesystem.mount(machine)
 
 
+@as_root
 def pause(spec: LabSpec, name: str) -> None:
     """Pauses the server, like a virtual machine whose host stops it: no process runs, nothing answers.
 
     `start` lets it go on. Raises UserError when it does not run.
     """
-    machine = _named(spec, name)
+    machine = spec.named(name)
     with locks.machine_lock(machine):
         _require_link(machine)
         # First, because it can be refused.
@@ -134,34 +141,38 @@ def pause(spec: LabSpec, name: str) -> None:
         network.disconnect(machine)
 
 
+@as_root
 def start(spec: LabSpec, name: str) -> None:
     """Boots the machine on the disk it has; returns when it answers SSH. A running one goes on if it was paused, and is
     plugged in again."""
-    machine = _named(spec, name)
+    machine = spec.named(name)
     with locks.machine_lock(machine):
         _make_network(spec, _no_log)
         _start_all(spec, (machine,), _no_log)
 
 
+@as_root
 def cut(spec: LabSpec, name: str) -> None:
     """Pulls the machine's cable; the machine itself runs on. Raises UserError when it does not run."""
-    machine = _named(spec, name)
+    machine = spec.named(name)
     with locks.machine_lock(machine):
         _require_link(machine)
         network.disconnect(machine)
 
 
+@as_root
 def heal(spec: LabSpec, name: str) -> None:
     """Plugs the machine's cable in again. Raises UserError when it does not run."""
-    machine = _named(spec, name)
+    machine = spec.named(name)
     with locks.machine_lock(machine):
         _require_link(machine)
         network.connect(machine, spec.bridge)
 
 
+@as_root
 def limit_cores(spec: LabSpec, names: Iterable[str], cores: float | None) -> None:
     """Gives each of these machines that runs so much processor time; None lifts the limit."""
-    for machine in (_named(spec, name) for name in names):
+    for machine in (spec.named(name) for name in names):
         if nspawn.is_running(machine):
             quota.set_cores(machine, cores)
 
@@ -175,11 +186,6 @@ def _require_link(machine: Machine) -> None:
         raise UserError(
             machine.name, "the machine does not run, so it has no link", f"colonnade lab start {machine.name}"
         )
-
-
-def _named(spec: LabSpec, name: str) -> Machine:
-    host.require_root()
-    return spec.named(name)
 
 
 def _start_all(spec: LabSpec, machines: tuple[Machine, ...], log: host.Log) -> None:
@@ -268,7 +274,7 @@ def _make_network(spec: LabSpec, log: host.Log) -> None:
     """The bridge's name is kept for `down` without the spec."""
     before = _recorded_bridge(spec.site)
     if before != spec.bridge:
-        network.remove(before)
+        network.remove_bridge(before)
     network.ensure_bridge(spec, log)
     bridge_record(spec.site).write_text(spec.bridge)
     package_source.start(spec)

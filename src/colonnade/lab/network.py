@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.errors import UserError
-from colonnade.lab import host
+from colonnade.lab import forwarding, host
 from colonnade.lab.spec import LabSpec, Machine
 
 PREFIXES = {4: 24, 6: 64}
@@ -29,9 +29,14 @@ def ensure_bridge(spec: LabSpec, log: host.Log) -> None:
         host.run("ip", "link", "add", spec.bridge, "address", address, "type", "bridge", "forward_delay", "0")
     _set_address(spec)
     host.run("ip", "link", "set", spec.bridge, "up")
-    if _filtered():
-        log(f"{spec.bridge}: this computer filters bridged packets (Docker does that); should the machines not reach")
-        log(f"each other: iptables -I FORWARD -i {spec.bridge} -o {spec.bridge} -j ACCEPT")
+    forwarding.allow(spec.bridge, log)
+
+
+def remove_bridge(bridge: str) -> None:
+    """Deletes the bridge and its rule in this computer's firewall. An empty name means that there is none."""
+    if bridge:
+        forwarding.remove_rules(bridge)
+        remove(bridge)
 
 
 def remove(link: str) -> None:
@@ -126,13 +131,6 @@ def _set_address(spec: LabSpec) -> None:
         host.run("ip", "address", "flush", "dev", spec.bridge, "scope", "global")
         for interface in _own_addresses(spec):
             host.run("ip", "address", "add", str(interface), "dev", spec.bridge)
-
-
-def _filtered() -> bool:
-    """Docker makes this computer drop what it would forward, and bridged packets count as forwarded."""
-    switch = Path("/proc/sys/net/bridge/bridge-nf-call-iptables")
-    counted = switch.exists() and switch.read_text().strip() == "1"
-    return counted and "policy drop" in host.attempt("nft", "list", "chain", "ip", "filter", "FORWARD").stdout
 
 
 def link_address(name: str) -> str:

@@ -8,7 +8,7 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from colonnade.lab import cgroups
+from colonnade.lab import cgroups, pidfd
 from colonnade.lab.spec import Machine
 
 PROC = Path("/proc")
@@ -83,7 +83,7 @@ def kill(pid: int, signal: int) -> None:
 def wait_gone(pid: int, seconds: float) -> bool:
     """Whether the process ended within the time."""
     try:
-        descriptor = os.pidfd_open(pid)
+        descriptor = pidfd.open_process(pid)
     except ProcessLookupError:
         return True
     try:

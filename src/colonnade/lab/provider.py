@@ -9,6 +9,7 @@ from pathlib import Path
 from colonnade.components.keepalived.api import MoverOptions
 from colonnade.lab import host, nspawn
 from colonnade.lab.spec import LabSpec
+from colonnade.lab.sudo import as_root
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role, Site
 
@@ -44,11 +45,16 @@ def start(spec: LabSpec, site: Site) -> None:
     started = [f"chmod +x {PROGRAM}", "systemctl daemon-reload", "systemctl enable --quiet provider-api"]
     script = ["set -e", *written, ROUTER, *started, "systemctl restart provider-api"]
     nspawn.run_script(spec, machine, "\n".join(script))
-    for vip in site.vips:
-        way = ("via", (*machine.public, machine.address)[0], "dev", spec.bridge, "proto", PROTOCOL)
-        host.run("ip", "route", "replace", vip.address, *way)
+    _add_routes(spec, [vip.address for vip in site.vips], (*machine.public, machine.address)[0])
 
 
+@as_root
+def _add_routes(spec: LabSpec, addresses: list[str], router: str) -> None:
+    for address in addresses:
+        host.run("ip", "route", "replace", address, "via", router, "dev", spec.bridge, "proto", PROTOCOL)
+
+
+@as_root
 def remove_routes(spec: LabSpec) -> None:
     """Of a spec that had a `mover` before."""
     host.attempt("ip", "route", "flush", "dev", spec.bridge, "proto", PROTOCOL)

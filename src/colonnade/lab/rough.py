@@ -11,6 +11,7 @@ import time
 from colonnade.errors import UserError
 from colonnade.lab import cgroups, host, locks, network, nspawn, processes
 from colonnade.lab.spec import LabSpec, Machine, machines_on_disk
+from colonnade.lab.sudo import as_root
 
 PAUSER = "colonnade.lab.rough_pauses"
 NAME = ".rough"
@@ -24,6 +25,7 @@ APART = (10.0, 30.0)
 TEXT = f"every link loses {100 / ONE_IN:g} % of its packets, and machines pause for up to {PAUSE[1]:g} s"
 
 
+@as_root
 def roughen(spec: LabSpec, log: host.Log, seconds: float = math.inf) -> None:
     """Until `smooth`, or for so many seconds. Raises UserError when this computer cannot drop packets on a bridge."""
     smooth(spec.site)
@@ -48,12 +50,12 @@ def is_rough(site: str) -> bool:
     return processes.find(pauser_of(site), processes.all_processes()) is not None
 
 
+@as_root
 def smooth(site: str) -> None:
     """Waits for the end of a pause. Does nothing to a lab that is not rough."""
     pauser = pauser_of(site)
     if not os.access(pauser.log, os.F_OK):
         return
-    host.require_root()
     with locks.folder_lock(pauser.folder):
         nspawn.halt(pauser)
         restore_links(site)

@@ -4,9 +4,13 @@ from __future__ import annotations
 
 import platform
 import secrets
+import shutil
+import tempfile
+from pathlib import Path
 
 from colonnade.errors import UserError
 from colonnade.lab import LabSpec, bucket, s3_server
+from colonnade.lab.sudo import as_root
 from colonnade.model.progress import Log
 from colonnade.operations.deploy.build import conda_forge
 from colonnade.operations.deploy.build.cache import new_folder
@@ -54,10 +58,15 @@ def install_s3_server(log: Log) -> None:
     if not packages:
         hint = "run an S3 server of your own for the lab: docs/lab.md#buckets"
         raise UserError("bucket", f"conda-forge has no {title} for {machine}", hint)
+    with tempfile.TemporaryDirectory(prefix="colonnade-") as downloaded:
+        conda_forge.download(packages, Path(downloaded), "bucket", title)
+        _install(Path(downloaded))
+
+
+@as_root
+def _install(downloaded: Path) -> None:
     with new_folder(s3_server.INSTALLED) as folder:
-        conda_forge.download(packages, folder, "bucket", title)
-        for archive in folder.glob("*.conda"):
-            archive.unlink()
+        shutil.copytree(downloaded, folder, symlinks=True, ignore=shutil.ignore_patterns("*.conda"), dirs_exist_ok=True)
         # The server does not run as root.
         for path in (folder.parent, folder, *folder.rglob("*")):
             path.chmod(0o755)

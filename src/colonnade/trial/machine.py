@@ -8,7 +8,9 @@ from dataclasses import replace
 
 from colonnade import lab
 from colonnade.errors import UserError
-from colonnade.lab import host, network
+from colonnade.lab import network
+from colonnade.lab.requirements import require_fit_computer
+from colonnade.lab.sudo import obtain_root
 from colonnade.model.resources import Package
 from colonnade.model.site import Server
 from colonnade.operations.operator import Operator
@@ -41,10 +43,12 @@ def running_machine(spec: Loaded) -> Target:
 def throwaway_machine(spec: Loaded, operator: Operator, *, keep: bool) -> Iterator[Target]:
     """Starts the machine, and deletes it at the end unless it is to be kept."""
     try:
-        host.require()
+        obtain_root(operator.log)
+        require_fit_computer()
     except UserError as error:
-        hint = f"{error.hint}; or use an empty Debian 13 server: colonnade try --on HOST"
-        raise UserError("try", error.problem, hint) from None
+        # On a line of its own, so that the hint can be pasted.
+        detail = [*error.detail.splitlines(), "or use an empty Debian 13 server: colonnade try --on HOST"]
+        raise UserError("try", error.problem, error.hint, detail="\n".join(detail)) from None
     target, own = machine_target(spec), lab_network(lab_name(spec))
     design = trial_design(without_programs(target.session(spec, operator)).known_design())
     packages = tuple(sorted({package.name for _, package in design.servers[NAME].all(Package)}))

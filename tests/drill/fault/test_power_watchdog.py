@@ -14,6 +14,7 @@ import pytest
 from colonnade import lab
 from colonnade.drill.fault.lab_power import restore_lost, stop_watchdog, watchdog
 from colonnade.drill.fault.power_watchdog import record
+from colonnade.lab import pidfd
 
 LOST = """
 import sys, time
@@ -58,7 +59,7 @@ def test_it_ends_soon_after_its_drill_was_killed(tmp_path: Path) -> None:
     with subprocess.Popen([sys.executable, "-c", LOST, str(tmp_path)], stdout=subprocess.PIPE) as drill:
         assert drill.stdout
         pid = int(drill.stdout.readline())
-        descriptor = os.pidfd_open(pid)
+        descriptor = pidfd.open_process(pid)
         drill.send_signal(signal.SIGKILL)
     assert gone(descriptor, 60)
 

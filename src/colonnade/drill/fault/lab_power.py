@@ -17,6 +17,7 @@ from colonnade import lab
 from colonnade.drill.fault.power_watchdog import ARMED, DISMISSED, record
 from colonnade.drill.fault.result import Injected, NotInjected, Reverted
 from colonnade.errors import UserError
+from colonnade.lab import sudo
 from colonnade.model.fault import Fault
 
 WATCHDOG = "colonnade.drill.fault.power_watchdog"
@@ -63,11 +64,11 @@ def watchdog(spec: lab.LabSpec, name: str, seconds: float) -> subprocess.Popen[b
         stderr=subprocess.DEVNULL,
         # Ctrl-C in a terminal goes to every process of its session.
         start_new_session=True,
+        pass_fds=sudo.descriptors(),
     )
     assert process.stdin and process.stdout  # noqa: S101
-    process.stdin.write(
-        json.dumps({"spec": asdict(spec), "name": name, "seconds": seconds}, default=str).encode() + b"\n"
-    )
+    request = {"spec": asdict(spec), "name": name, "seconds": seconds, "root": sudo.descriptors()}
+    process.stdin.write(json.dumps(request, default=str).encode() + b"\n")
     process.stdin.flush()
     if process.stdout.readline() != ARMED:
         process.kill()

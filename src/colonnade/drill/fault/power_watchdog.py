@@ -1,7 +1,7 @@
 """Gives a machine of the lab its power back when its drill is gone, or its time over: `python -m` this.
 
-Standard input: one line of JSON {spec, name, seconds}; then `dismissed` when the drill has done it itself. The end of
-it without that word is the end of the drill.
+Standard input: one line of JSON {spec, name, seconds, root}; then `dismissed` when the drill has done it itself. The
+end of it without that word is the end of the drill.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ def main() -> None:
     # Without its record the power was never cut, or another process has restored it.
     lost = record(Path(request["spec"]["state"]), request["name"])
     if lost.exists():
-        start(request["spec"], request["name"])
+        start(request["spec"], request["name"], request["root"])
         lost.unlink(missing_ok=True)
 
 
@@ -36,10 +36,12 @@ def record(state: Path, name: str) -> Path:
     return state / f"lost-{name}"
 
 
-def start(data: dict[str, Any], name: str) -> None:
+def start(data: dict[str, Any], name: str, root_descriptors: list[int]) -> None:
     # Here, for it takes a core half a second, and while this waits the drill measures.
     from colonnade import lab
+    from colonnade.lab import sudo
 
+    sudo.adopt(root_descriptors)
     machines = tuple((name, address) for name, address in data["machines"])
     public = tuple((name, address) for name, address in data["public"])
     packages, state = tuple(data["packages"]), Path(data["state"])

@@ -29,7 +29,9 @@ from colonnade.errors import UserError
 
 # Before all the machines of a lab on the same computer, where root may ask for it: what waits for the processor here
 # would be taken for the site's. `nice` would not do, it counts only among the processes of one session.
-PRIORITY = os.sched_param(1)
+PRIORITY = 1
+# OPEN_MAX of macOS, which refuses more although its hard limit is infinite.
+MAC_OPEN_FILES = 10240
 FLUSH = 0.05
 # In flushes: once a second.
 SUMMARY_EACH = 20
@@ -42,8 +44,9 @@ def main() -> int:
     except UserError as error:
         print(error, file=sys.stderr)
         return int(error.exit_code)
-    with contextlib.suppress(OSError):
-        os.sched_setscheduler(0, os.SCHED_RR, PRIORITY)
+    if sys.platform == "linux":
+        with contextlib.suppress(OSError):
+            os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(PRIORITY))
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         runner.run(_make(load))
     return 0
@@ -52,8 +55,9 @@ def main() -> int:
 def _open_files() -> int:
     """As many as this process may have."""
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-    return hard
+    limit = MAC_OPEN_FILES if hard == resource.RLIM_INFINITY else hard
+    resource.setrlimit(resource.RLIMIT_NOFILE, (limit, hard))
+    return limit
 
 
 async def _make(load: Load) -> None:
