@@ -30,7 +30,7 @@ if not (child := os.fork()):
         time.sleep(0.01)
     say("task finished")
     os._exit(0)
-for number in (signal.SIGTERM, signal.SIGQUIT):
+for number in (signal.SIGTERM, signal.SIGQUIT, signal.SIGINT):
     signal.signal(number, lambda number, frame: say(signal.Signals(number).name))
 with open("pid", "w") as file:
     file.write(str(os.getpid()))
@@ -74,9 +74,9 @@ class Unit:
     def lines(self):
         return (self.folder / "output").read_text().splitlines()
 
-    def stop(self):
+    def stop(self, number=signal.SIGTERM):
         """Stops the unit while the task runs, and returns what was printed since."""
-        stopper = Thread(target=stop_unit, args=(self.main.pid, self.members), daemon=True)
+        stopper = Thread(target=stop_unit, args=(self.main.pid, self.members, number), daemon=True)
         stopper.start()
         wait_until(lambda: any(line.startswith("SIG") for line in self.lines()))
         # Some looks, in which a second signal would come.
@@ -131,6 +131,55 @@ def test_the_program_gets_one_sigterm_and_its_child_finishes(tmp_path, shell, co
 def test_a_script_that_stops_its_program_in_its_own_way_is_left_to_it(tmp_path, shell, trap):
     with running(tmp_path, *shell.split(), "-c", f"trap '{trap}; wait' TERM; ./pool & pid=$!; wait") as unit:
         assert unit.stop() == ["SIGQUIT", *FINISHED]
+
+
+@pytest.mark.parametrize("shell", SHELLS)
+@pytest.mark.parametrize("name", ["INT", "QUIT"])
+@pytest.mark.parametrize(
+    "command",
+    [
+        "exec ./pool",
+        "./start.sh; echo another command begins",
+        "trap 'exit 0' TERM {name}; ./pool; true",
+        "trap 'kill -{name} $pid; wait $pid' {name}; ./pool & pid=$!; wait $pid",
+        "trap 'kill $pid' TERM; trap 'kill -{name} $pid; wait $pid' {name}; ./pool & pid=$!; wait $pid",
+    ],
+)
+def test_the_program_gets_only_the_signal_that_the_spec_names(tmp_path, shell, name, command):
+    with running(tmp_path, *shell.split(), "-c", command.format(name=name)) as unit:
+        assert unit.stop(signal.Signals[f"SIG{name}"]) == [f"SIG{name}", *FINISHED]
+
+
+# It says so when it gets SIGTERM, which no script below sends: each stops it with SIGUSR1.
+PROXY = """
+import signal, sys, time
+signal.signal(signal.SIGTERM, lambda *_: print("the proxy is overruled", flush=True))
+signal.signal(signal.SIGUSR1, lambda *_: sys.exit(print("the proxy ends")))
+open("up", "w").close()
+while True:
+    time.sleep(0.01)
+"""
+IN_ORDER = "kill -QUIT $pool; wait $pool; kill -USR1 $proxy; wait"
+
+
+@pytest.mark.parametrize("shell", SHELLS)
+@pytest.mark.parametrize(
+    ("script", "received"),
+    [
+        (f"trap '{IN_ORDER}' TERM; ./proxy & proxy=$!; ./pool & pool=$!; wait", "SIGQUIT"),
+        (f"trap '{IN_ORDER}' TERM; ./pool & pool=$!; ./proxy & proxy=$!; wait", "SIGQUIT"),
+        (f"trap s=1 TERM; ./proxy & proxy=$!; ./pool & pool=$!; until [ $s ]; do sleep 1; done; {IN_ORDER}", "SIGQUIT"),
+        ("trap 'kill -USR1 $proxy; wait' TERM; ./proxy & proxy=$!; ./pool; true", "SIGTERM"),
+        ("trap 'echo SIGNED; wait $pool; kill -USR1 $!; wait' TERM; ./pool & pool=$!; ./proxy & wait", "SIGNED"),
+    ],
+    ids=["proxy first", "proxy last", "a loop with a flag", "in the foreground", "without a signal"],
+)
+def test_a_script_stops_its_programs_in_its_own_order(tmp_path, shell, script, received):
+    (tmp_path / "proxy").write_text(f"#!{sys.executable} -IS{PROXY}")
+    (tmp_path / "proxy").chmod(0o755)
+    with running(tmp_path, *shell.split(), "-c", script) as unit:
+        wait_until((tmp_path / "up").exists)
+        assert unit.stop() == [received, *FINISHED, "the proxy ends"]
 
 
 def test_a_script_that_has_died_of_its_signal_keeps_no_program_suspended(tmp_path, monkeypatch):

@@ -5,12 +5,14 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from hashlib import sha256
 from pathlib import Path
+from typing import Literal
 
 from colonnade.model.container_image import ContainerImage
 
 FIRST_CACHE_PORT, CACHE_PORTS = 10_000, 5_000
 """Below the ports of outgoing connections (15000 to 65000), above those of the workers."""
 VAR_TMP = "/var/tmp"  # noqa: S108 - each unit has its own
+StopSignal = Literal["SIGTERM", "SIGINT", "SIGQUIT", "SIGHUP", "SIGUSR1", "SIGUSR2", "SIGWINCH"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,6 +30,8 @@ class Pages:
     """Where that count is in the response."""
     rate: int = 30
     """Reads per second; a fifth as many writes."""
+    done: str | None = None
+    """Answers with 200 once the work of the write with `{key}` is done."""
     socket: str | None = None
     """Page of WebSockets that send each message back once it is kept."""
     events: str | None = None
@@ -52,6 +56,11 @@ class Process:
     """Names of the app servers that run it; the workers' servers when empty."""
     once: bool = False
     """Of those servers, only the holder of a lease runs it."""
+    stop_signal: StopSignal = "SIGTERM"
+    restart_after_failover: bool | None = None
+    """The app's value counts when None."""
+    health: str | None = None
+    """A command that exits with 0 while an instance works."""
     stated: frozenset[str] = field(default=frozenset(), compare=False)
     """The keys that the spec gives a value."""
     is_older: bool = False
@@ -260,6 +269,8 @@ class App:
     secrets: tuple[str, ...] = ()
     secret_key_length: int = 32
     processes: tuple[Process, ...] = ()
+    restart_after_failover: bool = False
+    """The default of its processes."""
     jobs: tuple[Job, ...] = ()
     database: Database = field(default_factory=Database)
     cache: Cache = field(default_factory=Cache)

@@ -75,7 +75,10 @@ def _process(app: App, process: Process, server: Server) -> str:
         return supervisor_unit(app, process, server)
     variables = f"COLONNADE_PROCESS={process.name} COLONNADE_WORKER=%i COLONNADE_SERVER={server.name}"
     description, start = f"{app.name}, {process.name} %i", start_command(app, process.command)
-    return unit_file(app, Program(description, start, variables, drain=process.drain, may_exit=process.may_exit))
+    program = Program(
+        description, start, variables, drain=process.drain, stop_signal=process.stop_signal, may_exit=process.may_exit
+    )
+    return unit_file(app, program)
 
 
 def _job_service(app: App, job: Job, server: Server) -> str:

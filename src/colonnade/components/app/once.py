@@ -48,7 +48,7 @@ def supervisor_unit(app: App, process: Process, server: Server) -> str:
         f"Environment=COLONNADE_PROCESS={process.name} COLONNADE_WORKER=1 COLONNADE_SERVER={server.name}",
         f"EnvironmentFile={environment_path(app)}",
         *unit_properties(app, "current", secrets=False),
-        *stop_properties(drain),
+        *stop_properties(drain, process.stop_signal),
         "LimitNOFILE=20000",
     )
     words = (*(f"--property={value}" for value in properties), "--", *release_command(app, executed(process.command)))

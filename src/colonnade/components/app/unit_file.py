@@ -37,6 +37,7 @@ class Program:
     """Seconds for a program that ends by itself; None for one that does not."""
     drain: int | None = None
     """Seconds that it has to stop, where they are not the app's."""
+    stop_signal: str = "SIGTERM"
     may_exit: bool = False
     """It notes how it ends, because an exit with 0 fails no check."""
 
@@ -49,9 +50,10 @@ def services_of(app: App) -> str:
     return SERVICES.removeprefix("/etc/systemd/system/").replace("@", f"@{app.name}")
 
 
-def stop_properties(drain: int) -> tuple[str, ...]:
+def stop_properties(drain: int, stop_signal: str = "SIGTERM") -> tuple[str, ...]:
     """Returns the settings that give a unit's program `drain` seconds to finish, and kill what is left then."""
-    return (f"ExecStop=-{STOP_PROGRAM}", "KillMode=mixed", f"TimeoutStopSec={drain}", "TimeoutStopFailureMode=kill")
+    stop = STOP_PROGRAM if stop_signal == "SIGTERM" else f"{STOP_PROGRAM} {stop_signal}"
+    return (f"ExecStop=-{stop}", "KillMode=mixed", f"TimeoutStopSec={drain}", "TimeoutStopFailureMode=kill")
 
 
 def unit_file(app: App, program: Program) -> str:
@@ -72,6 +74,6 @@ def unit_file(app: App, program: Program) -> str:
         exits=exits_path(app.name, "%n"),
         clean=CLEAN,
         failed=FAILED,
-        stop=stop_properties(program.drain or app.drain),
+        stop=stop_properties(program.drain or app.drain, program.stop_signal),
         disk=lock_unit(app, "%i") if program.numbered else disk_unit(app.name),
     )

@@ -7,6 +7,7 @@ from typing import Annotated
 from pydantic import BeforeValidator, Field
 
 from colonnade.components.shared.spec_table import Table
+from colonnade.model.app import StopSignal
 from colonnade.model.option_values import one_or_more
 from colonnade.spec.tables.values import CALENDAR, NAME, Line
 
@@ -42,8 +43,19 @@ class ProcessTable(Table):
         ge=1,
         le=86400,
         examples=[3600],
-        description="The seconds that the process has to finish its work after SIGTERM. Without the key, the app's "
-        "`drain` applies.",
+        description="The seconds that the process has to finish its work after its `stop_signal`. Without the key, "
+        "the app's `drain` applies.",
+    )
+    stop_signal: StopSignal = Field(
+        default="SIGTERM",
+        description="The signal that asks the process to finish its work and exit. Huey needs `SIGINT`, and Resque "
+        "`SIGQUIT`.",
+    )
+    restart_after_failover: bool | None = Field(
+        default=None,
+        examples=[True],
+        description="Whether the process restarts gracefully after a failover. Without the key, the app's "
+        "`restart_after_failover` applies.",
     )
     overlap: bool = Field(
         default=True,

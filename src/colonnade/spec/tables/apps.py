@@ -304,6 +304,11 @@ class AppTable(Table):
         default_factory=dict,
         description="The background processes of the app, by name. A process runs all the time, and serves no HTTP.",
     )
+    restart_after_failover: bool = Field(
+        default=False,
+        description="Whether the app's processes restart gracefully after a change of the primary of PostgreSQL or "
+        "Valkey has cut their connections. Many programs do not connect again by themselves.",
+    )
     jobs: dict[Annotated[str, Field(pattern=APP_NAME)], JobTable] = Field(
         default_factory=dict,
         description="The scheduled jobs of the app, by name. At each scheduled time, a job runs once in the whole "

@@ -1,7 +1,8 @@
 """Asks the program of a systemd unit to stop, whatever has started it, and waits until the unit is empty.
 
-SIGTERM goes to the program and to the shells above it, so that no script begins another command. The program stops its
-own children. Whatever outlives it is asked next. Only systemd kills, when the unit's time is over.
+The signal goes to the program and to the shells above it, so that no script begins another command. The program stops
+its own children, and so does a script with a trap. Whatever outlives them is asked next. Only systemd kills, when the
+unit's time is over.
 """
 
 from __future__ import annotations
@@ -23,6 +24,8 @@ REQUESTS = [signal.Signals[f"SIG{name}"] for name in ("TERM", "INT", "QUIT", "HU
 # Seconds. A process reacts to a signal within milliseconds, unless it hangs in the kernel or the server is overloaded.
 REACTION = 2
 LOOK_EVERY = 0.1
+# Among the fields of /proc/PID/stat that follow the program's name.
+START_TIME = 19
 
 Members = Callable[[], set[int]]
 """Returns the IDs of a unit's processes."""
@@ -34,7 +37,11 @@ class Process(NamedTuple):
     parent: int = 0
     state: str = "Z"
     is_shell: bool = False
-    catches_sigterm: bool = False
+    caught: frozenset[int] = frozenset()
+    """The REQUESTS for which it has a handler."""
+    ignored: frozenset[int] = frozenset()
+    started: int = 0
+    """In clock ticks."""
     has_request: bool = False
     """One of the REQUESTS is pending."""
     reads: str = ""
@@ -45,12 +52,12 @@ class Process(NamedTuple):
     """How often it has gone to sleep."""
 
 
-def stop_unit(main: int, members: Members) -> None:
+def stop_unit(main: int, members: Members, number: int = signal.SIGTERM) -> None:
     """Asks the processes to stop in rounds, beginning at `main`. A round lasts until all its processes have ended."""
     while processes := {pid: read_process(pid) for pid in members()}:
         orphans = [pid for pid, process in processes.items() if process.parent not in processes]
         chosen = recipients(processes, [main] if main in processes else orphans) or orphans
-        asked = ask_to_stop(processes, chosen, members)
+        asked = ask_to_stop(processes, chosen, members, number)
         while asked & members():
             time.sleep(LOOK_EVERY)
 
@@ -73,14 +80,25 @@ def _is_below(processes: Mapping[int, Process], pid: int, ancestor: int) -> bool
     return pid == ancestor or (pid in processes and _is_below(processes, processes[pid].parent, ancestor))
 
 
-def ask_to_stop(processes: Mapping[int, Process], chosen: Sequence[int], members: Members) -> set[int]:
-    """Sends the chosen processes SIGTERM, and returns those that were asked.
+def signal_for(process: Process, number: int) -> int:
+    """Returns the unit's stop signal, or SIGTERM for a process that would not act on that signal."""
+    if not process.is_shell:
+        return signal.SIGTERM if number in process.ignored else number
+    # Shells catch SIGINT also without a trap, and bash then goes on with its next command.
+    needed = {number, signal.SIGTERM} if number == signal.SIGINT else {number}
+    return number if needed <= process.caught else signal.SIGTERM
 
-    Below a script with a trap, a program gets SIGTERM only if the trap has sent it nothing, since many programs give
-    up their work at a second signal. It must also handle SIGTERM: otherwise it may be a task that the script waits for.
+
+def ask_to_stop(processes: Mapping[int, Process], chosen: Sequence[int], members: Members, number: int) -> set[int]:
+    """Signals the chosen processes, and returns those that were asked.
+
+    A script with a trap decides for the programs below it. They are signalled only if no trap has signalled any of
+    them, and the script cannot do so. A program without a handler is left alone: it may be the script's own task.
     """
+    signals = {pid: signal_for(processes[pid], number) for pid in chosen}
+    with_handler = [pid for pid in chosen if signals[pid] in processes[pid].caught]
     shells = [pid for pid in chosen if processes[pid].is_shell]
-    scripts = [pid for pid in shells if processes[pid].catches_sigterm]
+    scripts = [pid for pid in shells if pid in with_handler]
     below = [pid for pid in chosen if any(_is_below(processes, processes[pid].parent, script) for script in scripts)]
     programs = [pid for pid in below if pid not in shells]
     asked = [pid for pid in chosen if pid not in below]
@@ -90,22 +108,42 @@ def ask_to_stop(processes: Mapping[int, Process], chosen: Sequence[int], members
         has_command = any(read_process(pid).parent in scripts for pid in members() - processes.keys())
         # A script that has run meanwhile may have begun or ended a command unseen.
         is_still = before == [read_process(pid) for pid in scripts]
-        return is_still and not has_command and all(own.state in "SZ" and not own.has_request for own in before)
+        return is_still and not has_command and all(shell.state in "SZ" and not shell.has_request for shell in before)
 
     # A suspended program keeps a signal pending, so /proc shows what a trap has sent.
     send(signal.SIGSTOP, programs)
     soon(lambda: all(read_process(pid).state in "TZ" for pid in programs))
-    send(signal.SIGTERM, asked)
+    for pid in asked:
+        send(signals[pid], [pid])
     send(signal.SIGCONT, shells)
     is_settled = soon(traps_have_run)
-    for pid in programs:
-        if read_process(pid).has_request:
-            asked.append(pid)
-        elif is_settled and processes[pid].catches_sigterm:
-            send(signal.SIGTERM, [pid])
-            asked.append(pid)
+    signalled = [pid for pid in programs if read_process(pid).has_request]
+    if is_settled and not signalled:
+        tree = {pid: processes[pid] for pid in chosen}
+        for pid in programs:
+            if pid in with_handler and _is_out_of_reach(tree, pid, asked):
+                send(signals[pid], [pid])
+                signalled.append(pid)
     send(signal.SIGCONT, chosen)
-    return set(asked)
+    return {*asked, *signalled}
+
+
+def _is_out_of_reach(tree: Mapping[int, Process], pid: int, asked: Sequence[int]) -> bool:
+    """Returns whether no trap can stop a process: its shell has ended, or runs its trap only after this process."""
+    parent = tree[pid].parent
+    shell = read_process(parent)
+    if shell.state == "Z":
+        return True
+    siblings = [other for other, process in tree.items() if process.parent == parent]
+    if pid != max(siblings, key=lambda other: (tree[other].started, other)):
+        return False
+    if parent not in asked and not shell.has_request and shell.sleeps == tree[parent].sleeps:
+        # No signal has reached this inner script.
+        return _is_out_of_reach(tree, parent, asked)
+    if parent not in asked:
+        return True
+    # A command with `&` begins with SIGQUIT ignored. bash ignores that signal in the foreground too.
+    return (signal.SIGINT if tree[pid].is_shell else signal.SIGQUIT) not in tree[pid].ignored
 
 
 def send(number: int, pids: Iterable[int]) -> None:
@@ -129,20 +167,29 @@ def read_process(pid: int) -> Process:
         with open(f"/proc/{pid}/status", errors="replace") as status, open(f"/proc/{pid}/cmdline", "rb") as command:
             values = {name: value.strip() for name, _, value in (line.partition(":") for line in status)}
             words = [os.path.basename(os.fsdecode(word)) for word in command.read().split(b"\0")]
+        with open(f"/proc/{pid}/stat", "rb") as numbers:
+            started = int(numbers.read().rpartition(b")")[2].split()[START_TIME])
     except OSError:
         return Process()
-    state, caught, pending = values["State"][0], int(values["SigCgt"], 16), int(values["ShdPnd"], 16)
+    state = values["State"][0]
     return Process(
         parent=int(values["PPid"]),
         state=state,
         is_shell=(words[1] if words[0] == "busybox" else words[0]) in SHELLS,
-        catches_sigterm=bool(caught >> (signal.SIGTERM - 1) & 1),
+        caught=_requests(values["SigCgt"]),
+        ignored=_requests(values["SigIgn"]),
+        started=started,
         # A zombie still shows the signal of which it has died.
-        has_request=state != "Z" and any(pending >> (number - 1) & 1 for number in REQUESTS),
+        has_request=state != "Z" and bool(_requests(values["ShdPnd"])),
         reads=_pipe(pid, 0),
         writes=tuple(filter(None, (_pipe(pid, 1), _pipe(pid, 2)))),
         sleeps=int(values["voluntary_ctxt_switches"]),
     )
+
+
+def _requests(mask: str) -> frozenset[int]:
+    """Returns the REQUESTS in one of /proc's masks of signals."""
+    return frozenset(number for number in REQUESTS if int(mask, 16) >> (number - 1) & 1)
 
 
 def _pipe(pid: int, descriptor: int) -> str:
