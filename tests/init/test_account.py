@@ -50,7 +50,7 @@ def test_nothing_that_is_declared_is_missing(tmp_path: Path, source: dict[str, s
 def test_the_spec_names_the_source_of_a_value(tmp_path: Path) -> None:
     text = initialised(tmp_path, DECLARED).text
     assert 'COLOUR = "red"  # from compose.yaml\n' in text
-    assert "limit = 3600 }  # from Procfile\n" in text
+    assert "once = true }  # from Procfile\n" in text
 
 
 @pytest.mark.parametrize("command", [check, apply, deploy])

@@ -100,8 +100,8 @@ def test_supervisords_commands_lose_the_paths_of_their_server(tmp_path):
     programs = "[program:tasks]\ncommand=/srv/shop/venv/bin/rq worker mail\n"
     programs += "[program:beat]\ncommand=bash -c 'celery -A app beat -s ./db/schedule'\n"
     result = initialised(tmp_path, flask("") | {"Procfile": "worker: rq worker mail", "supervisord.conf": programs})
-    assert (result.app["processes"], result.risks) == ({"worker": "rq worker mail"}, {})
-    assert result.app["jobs"]["beat"]["command"].endswith("beat -s /tmp/celerybeat'")
+    beat = {"command": "bash -c 'celery -A app beat --schedule ${COLONNADE_STATE:-/tmp}/celerybeat'", "once": True}
+    assert (result.app["processes"], result.risks) == ({"worker": "rq worker mail", "beat": beat}, {})
 
 
 @pytest.mark.parametrize(
@@ -159,12 +159,11 @@ def test_a_front_end_beside_the_app_is_built_into_it(tmp_path):
     assert "build" not in initialised(tmp_path / "apart", files | {"frontend/vite.config.ts": ""}).app
 
 
-def test_a_scheduler_with_a_variable_in_front_ends_each_hour(tmp_path):
+def test_a_scheduler_with_a_variable_in_front_runs_once(tmp_path):
     procfile = "worker: MODE=cold celery -A wiki worker\nbeat: MODE=cold celery -A wiki beat\n"
     app = initialised(tmp_path, django() | CELERY | {"Procfile": procfile}).app
-    assert app["processes"] == {"worker": "env MODE=cold celery -A wiki worker"}
-    beat = "timeout --preserve-status 3600 env MODE=cold celery -A wiki beat --schedule /tmp/celerybeat"
-    assert app["jobs"]["beat"]["command"] == beat
+    beat = {"command": "env MODE=cold celery -A wiki beat --schedule ${COLONNADE_STATE:-/tmp}/celerybeat", "once": True}
+    assert app["processes"] == {"worker": "env MODE=cold celery -A wiki worker", "beat": beat}
 
 
 def test_services_that_are_built_from_folders_of_the_project(tmp_path):

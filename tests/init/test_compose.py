@@ -66,8 +66,8 @@ def test_a_compose_file(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> N
     assert app.image
     assert (app.image.target, app.image.build_args) == ("live", (("NODE_ENV", "production"),))
     assert (app.command, app.port, app.migrate, app.health) == ("node server.js", 4000, "node migrate.js", "/up")
-    assert {process.name: process.command for process in app.processes} == {"queue": "node queue.js"}
-    assert {job.name: job.command for job in app.jobs} == {"scheduler": "node clock.js"}
+    processes = {process.name: (process.command, process.once) for process in app.processes}
+    assert processes == {"queue": ("node queue.js", False), "scheduler": ("node clock.js", True)}
     assert dict(app.env) == {"QUEUE_URL": "${REDIS_URL}", "REDIS_HOST": "${VALKEY_HOST}", "LOG_LEVEL": "info"}
     assert app.secrets == ("STRIPE_KEY",)
     assert app.uploads

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.errors import UserError
+from colonnade.spec import load
 from tests.init.projects import FLASK, NODE, compose, django, initialised
 
 DATABASE = {"database": {"pool": "session", "locale": "en-US"}}
@@ -101,10 +102,11 @@ def test_lists_of_processes(tmp_path: Path) -> None:
         "index.py": "",
     }
     result = initialised(tmp_path, django("INSTALLED_APPS = ['huey.contrib.djhuey']") | files)
-    assert set(result.app["processes"].values()) == {
+    assert {process.command for process in load(tmp_path / "colonnade.toml").site.apps[0].processes} == {
         "./manage.py alerts",
         "python index.py",
         "python manage.py run_huey",
+        "python manage.py run_huey --no-periodic",
     }
     assert list(result.risks) == ["cron"]
 
@@ -140,6 +142,7 @@ COMMANDS = {"command": "node web.js", "migrate": "node up.js"}
 )
 def test_other_platforms(tmp_path: Path, files: dict[str, str], keys: dict[str, object]) -> None:
     common = {"path": ".", "dockerfile": "Dockerfile", "processes": {"mail": "node queue.js"}}
+    common["restart_after_failover"] = True
     assert initialised(tmp_path, {"Dockerfile": "FROM node"} | files).app == common | keys | DATABASE
 
 

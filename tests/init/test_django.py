@@ -91,8 +91,10 @@ def test_a_larger_project_below_a_folder(tmp_path: Path) -> None:
     assert "from config.settings.production import *" in app.files[PurePosixPath("backend/colonnade_settings.py")]
     assert app.env["DB_URL"] == "${DATABASE_URL}"
     assert "ONLY_FOR_DEVELOPERS" not in str(app)
-    assert app.processes == {"queue": "celery -A config.celery worker --loglevel info"}
-    assert list(app.jobs) == ["beat"]
+    assert app.processes == {
+        "queue": "celery -A config.celery worker --loglevel info",
+        "beat": "celery -A config.celery beat --loglevel info",
+    }
 
 
 @pytest.mark.parametrize("name", ["production", "prod", "live", "deploy"])
@@ -139,7 +141,7 @@ def test_a_new_wagtail_project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) 
 
 @pytest.mark.parametrize(
     ("name", "command"),
-    [("django_rq", "rqworker default"), ("django_q", "qcluster"), ("django_dramatiq", "rundramatiq")],
+    [("django_rq", "rqworker default --with-scheduler"), ("django_q", "qcluster"), ("django_dramatiq", "rundramatiq")],
 )
 def test_queues_that_manage_py_runs(tmp_path: Path, name: str, command: str) -> None:
     app = project(

@@ -115,9 +115,9 @@ def test_a_web_server_under_another_name_is_no_background_process(tmp_path: Path
     assert (app["command"], "processes" in app) == ("serve -p $PORT", False)
 
 
-def test_beat_in_a_shell_ends_each_hour(tmp_path: Path) -> None:
+def test_beat_in_a_shell_runs_once(tmp_path: Path) -> None:
     app = initialised(tmp_path, flask("") | {"supervisord.conf": SUPERVISED.format("/tmp/beat")}).app
-    assert app["jobs"]["beat"]["command"].startswith("timeout --preserve-status 3600 sh -c")
+    assert app["processes"]["beat"]["once"] and app["processes"]["beat"]["command"].startswith("sh -c")
 
 
 @pytest.mark.parametrize(("part", "uploads"), [("active_storage/engine", {"path": "storage"}), ("a", None)])

@@ -113,12 +113,16 @@ def test_a_health_check_without_a_scheme(tmp_path: Path) -> None:
 
 def test_djangos_worker_for_rq_needs_no_list_of_apps(tmp_path: Path) -> None:
     files = django() | {"wiki/jobs.py": "import django_rq\nimport rq"}
-    assert initialised(tmp_path, files).app["processes"] == {"queue": "python manage.py rqworker default"}
+    assert initialised(tmp_path, files).app["processes"] == {
+        "queue": "python manage.py rqworker default --with-scheduler"
+    }
 
 
 def test_djangos_worker_for_rq_takes_all_queues(tmp_path: Path) -> None:
     files = django("INSTALLED_APPS = ['django_rq']\nRQ_QUEUES = {'high': A, 'low': A}")
-    assert initialised(tmp_path, files).app["processes"] == {"queue": "python manage.py rqworker high low"}
+    assert initialised(tmp_path, files).app["processes"] == {
+        "queue": "python manage.py rqworker high low --with-scheduler"
+    }
 
 
 def test_djangos_default_port_for_mail_stays_closed(tmp_path: Path) -> None:

@@ -113,28 +113,29 @@ app = Flask(__name__)
 
 
 @pytest.mark.parametrize(
-    ("module", "processes", "jobs"),
+    ("module", "processes"),
     [
-        ("from celery import Celery\napp = Celery('x')\n", {"queue": "celery -A jobs worker --loglevel info"}, False),
+        ("from celery import Celery\napp = Celery('x')\n", {"queue": "celery -A jobs worker --loglevel info"}),
         (
             "from celery import Celery\nqueue = Celery('x')\nqueue.conf.beat_schedule = {}\n",
-            {"queue": "celery -A jobs:queue worker --loglevel info"},
-            True,
+            {
+                "queue": "celery -A jobs:queue worker --loglevel info",
+                "beat": "celery -A jobs:queue beat --loglevel info",
+            },
         ),
         (
             "from celery import Celery\napp = Celery[Task[..., Any]]('x')\n"
             "@app.on_after_finalize.connect\ndef plan(sender, **_):\n    sender.add_periodic_task(60, tidy.s())\n",
-            {"queue": "celery -A jobs worker --loglevel info"},
-            True,
+            {"queue": "celery -A jobs worker --loglevel info", "beat": "celery -A jobs beat --loglevel info"},
         ),
-        ("import dramatiq\n@dramatiq.actor\ndef mail(): ...\n", {"queue": "dramatiq jobs"}, False),
-        ("from rq import Queue\n", {"queue": "rq worker"}, False),
+        ("import dramatiq\n@dramatiq.actor\ndef mail(): ...\n", {"queue": "dramatiq jobs"}),
+        ("from rq import Queue\n", {"queue": "rq worker --with-scheduler"}),
     ],
     ids=["celery", "celery with beat", "celery with periodic tasks", "dramatiq", "rq"],
 )
-def test_queues_have_their_workers(project: Project, module: str, processes: dict[str, str], jobs: bool) -> None:
+def test_queues_have_their_workers(project: Project, module: str, processes: dict[str, str]) -> None:
     app = project(main="from fastapi import FastAPI\napp = FastAPI()\n", jobs=module)
-    assert (app.processes, bool(app.jobs)) == (processes, jobs)
+    assert (app.processes, app.jobs) == (processes, {})
 
 
 @pytest.mark.parametrize(

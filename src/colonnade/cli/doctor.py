@@ -13,6 +13,7 @@ from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOp
 from colonnade.cli.common.session import Session, open_session, print_json
 from colonnade.cli.output.doctor import as_document, as_text
 from colonnade.cli.output.findings import exit_code
+from colonnade.init.older_processes import process_findings
 from colonnade.init.older_settings import settings_findings
 from colonnade.model.diagnosis import HELP, Diagnosis, as_samples
 from colonnade.model.finding import Finding
@@ -42,6 +43,7 @@ def doctor(
 async def _diagnose(session: Session) -> list[Finding]:
     async with open_fleet(session.site.servers, session.site.access) as fleet:
         findings = [*await diagnose(session.layout(), fleet), *settings_findings(session.site)]
+        findings += process_findings(session.site)
         unfinished = await find_unfinished_changes(session.site, fleet)
         # Also in JSON: without its -e, a command that deletes would mean production.
         left = (*await find_unused_data(session.site, fleet), *await find_old_pythons(session.site, fleet))

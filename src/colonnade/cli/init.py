@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+import tomllib
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Annotated
@@ -17,8 +18,10 @@ from colonnade.init.account import MOST_QUESTIONS, printable
 from colonnade.init.deployment_files import deployment_files
 from colonnade.init.dockerfile import MANIFESTS
 from colonnade.init.found_app import FoundApp
+from colonnade.init.process_options import spread_copies
 from colonnade.init.recognise import recognise
-from colonnade.init.spec_text import spec_text
+from colonnade.init.schedulers import place_schedulers
+from colonnade.init.spec_text import SERVERS, spec_text
 from colonnade.init.valid_keys import drop_invalid
 from colonnade.operations.deploy.build.local_databases import local_database_note
 from colonnade.operations.deploy.build.requirements import has_requirements
@@ -72,6 +75,8 @@ def init(
         if output == "text" and not yes and sys.stdin.isatty() and sys.stderr.isatty():
             _ask_dangerous(app)
             drop_invalid(app, folder)
+        place_schedulers(app)
+        spread_copies(app, _app_servers(table or SERVERS))
     notes = _notes(path.parent, app) if app else [_no_app(folder)]
     text = spec_text(starter(), folder.name, app, (*server_notes, *notes)) if app else _starter(folder)
     text = with_servers(text, table) if table else text
@@ -105,6 +110,12 @@ def _server_table(source: Path) -> tuple[str, tuple[str, ...], bool]:
     listing = read_server_list(source)
     suggestion = suggest(listing)
     return suggestion.text, suggestion.notes, len(listing.servers) == 1
+
+
+def _app_servers(table: str) -> int:
+    """Returns the number of app servers in the text of `[servers]`."""
+    roles = tomllib.loads(table)["servers"]
+    return len({*roles.get("all", ()), *roles.get("app", ())}) or 1
 
 
 def _found(app: FoundApp) -> str:

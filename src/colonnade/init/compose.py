@@ -15,7 +15,8 @@ from colonnade.init.environment import NOT_SET, add_variables
 from colonnade.init.example_variables import has_example
 from colonnade.init.found_app import FoundApp
 from colonnade.init.interpolation import Unresolved, assignments, malformed_lines
-from colonnade.init.processes import DEVELOPMENT, SERVER, add_process, add_web_command, process_key
+from colonnade.init.process_options import Declared
+from colonnade.init.processes import DEVELOPMENT, SERVER, add_process, add_web_command, not_started, process_key
 from colonnade.init.services import add_service, role_of
 from colonnade.init.site_values import by_name, by_url
 from colonnade.init.variables import Variable, is_secret
@@ -24,6 +25,7 @@ from colonnade.init.volumes import add_volumes, is_source
 FILES = ("compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml")
 READ = ("build", "image", "command", "entrypoint", "environment", "env_file", "volumes", "profiles", "restart")
 READ_OF_WEB = (*READ, "ports", "expose", "healthcheck")
+READ_OF_WORKER = (*READ, "scale", "stop_signal", "stop_grace_period")
 NO_EFFECT = {
     **dict.fromkeys(("version", "name", "container_name", "hostname", "labels"), "it only names things"),
     **dict.fromkeys(("depends_on", "links", "networks"), "the app reaches the site's services by its variables"),
@@ -196,13 +198,18 @@ def _add_worker(
         entry = app.account.declare("process", name, source)
         entry.leave_out("compose starts it only on request: it has profiles")
         if "profiles" in web:
-            entry.ask(questions.not_started(process_key(app, name, ""), as_command(service.get("command"))))
+            entry.ask(not_started(process_key(app, name, ""), as_command(service.get("command"))))
         return
     entrypoint = as_command(service.get("entrypoint"))
     own_entrypoint = "" if entrypoint == app.image.get("entrypoint") else entrypoint
     command = f"{own_entrypoint} {as_command(service.get('command'))}".strip()
     runs_once = is_awaited or service.get("restart") in ("no", "false")
-    if add_process(app, name, command, source, "once" if runs_once else "always").state == "left out":
+    declared = Declared(
+        copies=as_text(as_table(service.get("deploy")).get("replicas", service.get("scale"))),
+        stop_signal=as_text(service.get("stop_signal")),
+        stop_time=as_text(service.get("stop_grace_period")),
+    )
+    if add_process(app, name, command, source, "once" if runs_once else "always", declared).state == "left out":
         return
     if service.get("ports"):
         app.remarks.append(f"{name} has a port, and processes get no requests: to serve visitors, make it an app")
@@ -212,7 +219,9 @@ def _add_worker(
                 questions.copied(variable) if variable in app.env else questions.no_value(variable)
             )
     add_volumes(app, (mount for mount in _mounts(service) if mount not in _mounts(web)), source)
-    own_keys = [key for key in service if service[key] != web.get(key) and (key == "env_file" or key not in READ)]
+    own_keys = [
+        key for key in service if service[key] != web.get(key) and (key == "env_file" or key not in READ_OF_WORKER)
+    ]
     _add_other_keys(app, name, own_keys, source)
 
 

@@ -58,6 +58,8 @@ def _use_site_database(database):
     for option in list(database.get("OPTIONS", ())):
         if option.startswith(("ssl", "gss", "channel_binding")) or option in login:
             del database["OPTIONS"][option]
+    # A failover closes the connections that Django keeps. Without a check, each of them fails one request or task.
+    database["CONN_HEALTH_CHECKS"] = True
     # With pool = "transaction" each transaction gets another connection, which lacks the cursors of the last.
     if f":{{database['PORT']}}/" not in os.environ["DATABASE_SESSION_URL"]:
         database["DISABLE_SERVER_SIDE_CURSORS"] = True

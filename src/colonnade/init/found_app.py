@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from dataclasses import dataclass, field
 from pathlib import Path, PurePosixPath
 from typing import Any
@@ -47,7 +48,10 @@ class FoundApp:
     secrets: list[str] = field(default_factory=list)
     processes: dict[str, str] = field(default_factory=dict)
     jobs: dict[str, str] = field(default_factory=dict)
-    """Commands that run as one process for the site."""
+    options: defaultdict[str, dict[str, Any]] = field(default_factory=lambda: defaultdict(dict))
+    """The keys of a process or a job beside its command, by a key such as `processes.beat`."""
+    copies: dict[str, int] = field(default_factory=dict)
+    """How many copies of a process the project declares for the whole site, by the same key."""
     database: dict[str, Any] = field(default_factory=lambda: {"pool": "session", "locale": "en-US"})
     cache: dict[str, bool] = field(default_factory=dict)
     egress: list[str] = field(default_factory=list)
@@ -82,6 +86,14 @@ class FoundApp:
         if dot:
             return getattr(self, table), name
         return (self.image if key in IMAGE_KEYS else self.keys), key
+
+    def drop_suggested(self, process: str, reason: str) -> None:
+        """Removes a process, unless a file of the project declares it."""
+        entries = self.account.used_for(f"processes.{process}")
+        if all(entry.source == "the source" for entry in entries):
+            del self.processes[process]
+            for entry in entries:
+                entry.leave_out(reason)
 
     def put(self, entry: Entry, key: str, value: str | int | list[str]) -> None:
         """Set a key, unless it has a value already. An entry that contradicts that value gets a remark."""

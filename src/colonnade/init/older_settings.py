@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from colonnade.init.django_files import Settings, table_of
 from colonnade.init.django_settings import OTHER_ENGINES
@@ -44,6 +44,8 @@ def _missing_lines(site: Site, app: App) -> Iterator[tuple[str, str]]:
     own = Settings(app.path, chain[:-1])
     yield from _lost_database_keys(own, chain[-1])
     yield from _lost_origins(own, chain[-1])
+    if app.database.pool == "session":
+        yield from _missing_health_checks(chain)
     if (key := own.key_variable) in app.secrets and key not in chain[-1].texts:
         yield f"Django does not use the secret {key} as its key", f'SECRET_KEY = os.environ["{key}"]'
     names = {name for module in chain for name in module.values}
@@ -85,6 +87,14 @@ def _lost_database_keys(own: Settings, file: Module) -> Iterator[tuple[str, str]
         merged = f'_own | {{"default": _own["default"] | DATABASES["default"] | {{{keys}}}}}'
         lines = f"from {own.chain[-1].name} import DATABASES as _own; DATABASES = {merged}"
         yield f"Django runs without {', '.join(lost)} of your DATABASES{effect}", lines
+
+
+def _missing_health_checks(chain: Sequence[Module]) -> Iterator[tuple[str, str]]:
+    """Yields the setting that Django needs if it keeps connections between requests."""
+    words = {word for module in chain for word in _words_about_databases(module)}
+    if words & {"CONN_MAX_AGE", "pool"} and "CONN_HEALTH_CHECKS" not in words:
+        problem = "after a failover, each connection that Django keeps fails one request or task"
+        yield problem, 'DATABASES["default"]["CONN_HEALTH_CHECKS"] = True'
 
 
 def _words_about_databases(module: Module) -> Iterator[str]:

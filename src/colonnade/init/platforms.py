@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from typing import Any
 
 from colonnade.init import questions
+from colonnade.init.cron import calendar_of
 from colonnade.init.dockerfile import add_health_check, add_ports
 from colonnade.init.documents import as_command, as_list, as_table, as_text, read_document
 from colonnade.init.environment import add_variables
 from colonnade.init.found_app import FoundApp
 from colonnade.init.interpolation import Unresolved
+from colonnade.init.process_options import Declared
 from colonnade.init.processes import MIGRATION, add_process, add_web_command
 from colonnade.init.questions import Risk
 from colonnade.init.services import add_service
@@ -24,6 +27,7 @@ NO_EFFECT = {
     **dict.fromkeys(("auto_stop_machines", "auto_start_machines", "min_machines_running"), "workers always run"),
     **dict.fromkeys(("force_https", "ssl", "host", "handlers", "ports", "protocol"), "load balancers serve the domain"),
     **dict.fromkeys(("registry", "arch", "strategy", "processes"), "colonnade builds and deploys the app"),
+    **dict.fromkeys(("kill_signal", "kill_timeout"), "it counts only for processes"),
     "environments": "it is for review apps and tests",
 }
 
@@ -32,7 +36,12 @@ def read_app_json(app: FoundApp, root: Path, source: str) -> None:
     document = read_document(root / source)
     for addon in as_list(document.pop("addons", None)):
         plan = as_text(as_table(addon).get("plan", addon))
-        add_service(app, plan, plan, source)
+        if re.match(r"(advanced-)?scheduler|crontogo", plan):
+            app.account.declare("service", plan, source).ask(questions.not_scheduled("COMMAND"))
+        else:
+            add_service(app, plan, plan, source)
+    for number, task in enumerate(as_list(document.pop("cron", None)), 1):
+        _add_cron(app, f"cron_{number}", as_table(task), source)
     variables = []
     for name, stated in as_table(document.pop("env", None)).items():
         table = as_table(stated) if isinstance(stated, dict) else {"value": stated}
@@ -50,6 +59,19 @@ def read_app_json(app: FoundApp, root: Path, source: str) -> None:
     app.account.declare_keys(document, source, NO_EFFECT)
 
 
+def _add_cron(app: FoundApp, name: str, task: dict[str, Any], source: str) -> None:
+    """Adds one of Dokku's scheduled tasks as a job."""
+    entry = app.account.declare("process", name, source)
+    command, at = as_command(task.get("command")), calendar_of(as_text(task.get("schedule")))
+    if task.get("maintenance"):
+        entry.leave_out("it is switched off")
+    elif command and at:
+        app.put(entry, f"jobs.{name}", command)
+        app.options[f"jobs.{name}"]["at"] = at
+    else:
+        entry.ask(questions.not_scheduled(command or "COMMAND"))
+
+
 def read_fly(app: FoundApp, root: Path, source: str) -> None:
     document = read_document(root / source)
     _add_build(app, as_table(document.pop("build", None)), source, "build.")
@@ -62,8 +84,12 @@ def read_fly(app: FoundApp, root: Path, source: str) -> None:
         app.account.declare_keys(service, source, NO_EFFECT, "service.")
     for check in as_table(document.pop("checks", None)).values():
         add_health_check(app, as_text(as_table(check).get("path")), source)
+    stop = Declared(stop_signal=as_text(document.get("kill_signal")), stop_time=as_text(document.get("kill_timeout")))
     for name, command in as_table(document.pop("processes", None)).items():
-        (add_web_command if name in serving else add_process)(app, name, as_command(command), source)
+        if name in serving:
+            add_web_command(app, name, as_command(command), source)
+        else:
+            add_process(app, name, as_command(command), source, declared=stop)
     deploy = as_table(document.pop("deploy", None))
     if command := deploy.pop("release_command", None):
         add_process(app, "release", as_command(command), source)

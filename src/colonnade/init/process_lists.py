@@ -8,16 +8,18 @@ from contextlib import suppress
 from pathlib import Path
 
 from colonnade.errors import UserError
-from colonnade.init import questions
 from colonnade.init.dockerfile import default_command
-from colonnade.init.documents import as_command, as_table, read_document, read_text
+from colonnade.init.documents import as_command, as_table, as_text, read_document, read_text
 from colonnade.init.found_app import FoundApp
-from colonnade.init.processes import WEB_SERVER, add_process, add_web_command, process_key
+from colonnade.init.process_options import Declared
+from colonnade.init.processes import WEB_SERVER, add_process, add_web_command, not_started, process_key
+from colonnade.init.questions import not_scheduled
 
-UWSGI_WORK = re.compile(r"(unique-)?cron2?|mules?|spooler|(smart-)?attach-daemon2?")
-"""Options that start a worker or a schedule."""
+UWSGI_WORK = re.compile(r"mules?|spooler|(smart-)?attach-daemon2?")
+"""Options that start a worker."""
 ENDLESS = re.compile(
     r"(?i)work|queue|job|consum|listen|daemon|celery|dramatiq|huey|qcluster|sidekiq|horizon|process_tasks|\barq\b"
+    r"|beat|clock|sched|crond|rq ?cron|supercronic|periodiq"
 )
 """A platform starts only `web` by itself, so a Procfile also has commands that are run by hand."""
 
@@ -27,7 +29,8 @@ def read_procfile(app: FoundApp, root: Path, source: str) -> None:
     for name, command in re.findall(r"(?m)^([\w-]+):[ \t]*(.*)$", read_text(root / source)):
         if name != "web" and not (app.image and re.search(r"\$\{?PORT\b|rails s(erver)?\b", command)):
             is_endless = name in formation or ENDLESS.search(f"{name} {command}")
-            add_process(app, name, as_command(command), source, "always" if is_endless else "unknown")
+            declared = Declared(copies=as_text(as_table(formation.get(name)).get("quantity")))
+            add_process(app, name, as_command(command), source, "always" if is_endless else "unknown", declared)
         elif app.image and (default := default_command(app, root)) not in ("", as_command(command)):
             app.account.declare("process", name, source).leave_out(f"the image starts `{default}` instead")
         else:
@@ -51,8 +54,10 @@ def read_uwsgi(app: FoundApp, root: Path, source: str) -> None:
         is_command = option == "attach-daemon" and not re.search(r"[%$@]\(", value)
         if is_command and not is_conditional:
             add_process(app, name, as_command(value), source)
+        elif re.fullmatch(r"(unique-)?cron2?", option):
+            app.account.declare("process", option, source).ask(not_scheduled("COMMAND"))
         elif UWSGI_WORK.fullmatch(option):
-            question = questions.not_started(process_key(app, name, option), value if is_command else "")
+            question = not_started(process_key(app, name, option), value if is_command else "")
             app.account.declare("process", name if "daemon" in option else option, source).ask(question)
 
 
@@ -72,10 +77,11 @@ def read_supervisord(app: FoundApp, root: Path, source: str) -> None:
             if WEB_SERVER.search(command):
                 entry.leave_out("it serves HTTP")
             else:
-                entry.ask(questions.not_started(process_key(app, name, command), "" if "%(" in command else command))
+                entry.ask(not_started(process_key(app, name, command), "" if "%(" in command else command))
             continue
         runs_once = "false" in (program.get("autostart"), program.get("autorestart"))
-        add_process(app, name, command, source, "once" if runs_once else "always")
+        declared = Declared(program.get("numprocs", ""), program.get("stopsignal", ""), program.get("stopwaitsecs", ""))
+        add_process(app, name, command, source, "once" if runs_once else "always", declared)
         if not WEB_SERVER.search(command):
-            others = (key for key in ("environment", "directory", "numprocs") if key in program)
+            others = (key for key in ("environment", "directory") if key in program)
             app.account.declare_keys(others, source, {}, f"{name}.")

@@ -8,6 +8,8 @@ from typing import Literal
 from colonnade.init import questions
 from colonnade.init.account import Entry
 from colonnade.init.found_app import FoundApp
+from colonnade.init.process_options import NOTHING, Declared, add_options
+from colonnade.init.schedulers import is_one_pass, is_scheduler
 from colonnade.init.start_scripts import command_behind
 
 DESTRUCTIVE = re.compile(
@@ -21,18 +23,22 @@ DEVELOPMENT = re.compile(
     r"(?<![a-z])(?:watch|nodemon|runserver|reload|run dev|yarn dev|pnpm dev|start:dev|bin/dev\b|vite$)"
 )
 MIGRATION = re.compile(r"migrat|alembic upgrade|db upgrade|db:prepare")
-SCHEDULER = re.compile(r"(?<![a-z])(?:(?:celery)?beat|(?:rq)?sched(?:uler?)?|crond?|clock)(?![a-z])")
 WEB_SERVER = re.compile(r"\b(?:gunicorn|uvicorn|uwsgi|daphne|hypercorn|granian|nginx|runserver|flower|flask run)\b")
 SERVER = re.compile(
     r"\b(rails s(erver)?|puma|gunicorn|uvicorn|phx\.server|(npm|pnpm|yarn)( run)? start|artisan serve)\b"
 )
-WORKER = re.compile(r"celery(?=.* worker)|rq ?worker|dramatiq|qcluster|run_huey|sidekiq|(?<= )beat")
+WORKER = re.compile(
+    r"(?:celery|procrastinate)(?=.* worker)|rq ?worker|dramatiq|qcluster|(?<=run_)huey|huey(?=_consumer)|sidekiq"
+    r"|(?<= )beat"
+)
 """What the source of an app suggests too."""
 IMAGE_PATH = re.compile(r"(?:^|[\s='\"])/(?!tmp/|dev/|bin/(?:ba)?sh\b)\w")
 Runs = Literal["always", "once", "unknown"]
 
 
-def add_process(app: FoundApp, name: str, command: str, source: str, runs: Runs = "always") -> Entry:
+def add_process(
+    app: FoundApp, name: str, command: str, source: str, runs: Runs = "always", declared: Declared = NOTHING
+) -> Entry:
     """Account for a process. `runs` says how the project's own deployment runs it."""
     entry = app.account.declare("process", name, source)
     if not app.image and app.path != "." and source in ("Procfile", "app.json"):
@@ -51,9 +57,14 @@ def add_process(app: FoundApp, name: str, command: str, source: str, runs: Runs 
 
     def use() -> None:
         _put(app, entry, key, command)
+        if entry.state == "used" and entry.detail.startswith("processes."):
+            add_options(app, entry.detail, declared)
 
-    if not command:
-        entry.ask(questions.not_started(key, ""))
+    if declared.copies == "0" and key != "migrate":
+        entry.leave_out(f"the project runs 0 copies of `{command}`")
+        _drop_suggested(app, name, command)
+    elif not command:
+        entry.ask(not_started(key, ""))
     elif not app.image and WEB_SERVER.search(command):
         entry.leave_out("it serves HTTP, which the site's workers and web servers do")
     elif INTERACTIVE.search(command) or TESTS.search(name.lower()) or DEVELOPMENT.search(command):
@@ -63,17 +74,21 @@ def add_process(app: FoundApp, name: str, command: str, source: str, runs: Runs 
     elif runs == "once" and key != "migrate":
         entry.leave_out(f"it runs once. If the site needs it: colonnade exec -- {command}")
     elif not app.image and IMAGE_PATH.search(command):
-        entry.ask(questions.not_started(key, ""))
+        entry.ask(not_started(key, ""))
     elif DESTRUCTIVE.search(words) or TESTS.search(words) or (key != "migrate" and ONE_OFF.search(words)):
         entry.ask(questions.destructive_command(key, command), use)
     elif runs == "unknown" and key.startswith("processes."):
-        entry.ask(questions.not_started(key, command))
+        entry.ask(not_started(key, command))
     else:
         use()
-
-    if entry.state == "used" and re.search(r"celery .* (-B|--beat)\b", command):
-        app.remarks.append(f"with -B in {key}, each app server runs the schedule: make beat a job instead")
     return entry
+
+
+def not_started(key: str, command: str) -> questions.Question:
+    """Returns the question about a process that is left out. The line for a scheduler has `once`."""
+    if key.startswith("processes.") and is_scheduler(key, command):
+        return questions.scheduler_not_started(key, command)
+    return questions.not_started(key, command)
 
 
 def _words(name: str, command: str) -> str:
@@ -89,8 +104,7 @@ def process_key(app: FoundApp, name: str, command: str) -> str:
     short = re.sub(r"^[^a-z]+", "", re.sub(r"[^a-z0-9_]", "_", name.lower())) or "process"
     # Long names often differ only at their end.
     short = f"{short[:10]}_{short[-10:]}" if short[21:] and short[:21] in app.processes else short[:21]
-    is_scheduler = SCHEDULER.search(re.sub(r" --\S+", "", words))
-    return f"{'jobs' if is_scheduler else 'processes'}.{short}"
+    return f"{'jobs' if is_one_pass(command) else 'processes'}.{short}"
 
 
 def add_web_command(app: FoundApp, name: str, command: str, source: str) -> None:
@@ -121,32 +135,32 @@ def _put(app: FoundApp, entry: Entry, key: str, command: str) -> None:
 
     It replaces the command that the source suggested, since it has the queues and options.
     """
+    if key != "migrate":
+        _drop_suggested(app, entry.name, command)
     for kind, table in (("processes", app.processes), ("jobs", app.jobs)):
-        for name, other in tuple(table.items()):
+        for name, other in table.items():
             if other == command:
                 entry.use(f"{kind}.{name}")
                 return
-            if _worker(other) == _worker(command) != "":
-                sources = {declared.source for declared in app.account.used_for(f"{kind}.{name}")}
-                if not sources:
-                    del table[name]
-                elif entry.source not in sources:
-                    entry.leave_out(f"{kind}.{name} looks like the same worker as `{command}`")
-                    return
+            sources = {declared.source for declared in app.account.used_for(f"{kind}.{name}")}
+            if _worker(name, other) == _worker(entry.name, command) != "" and entry.source not in sources:
+                entry.leave_out(f"{kind}.{name} looks like the same worker as `{command}`")
+                return
     if key == "migrate" and not app.account.used_for(key) and MIGRATION.search(command):
         app.keys.pop(key, None)
-    if (
-        key.startswith("jobs.")
-        and re.match(r"(env (\w+=\S* )+)?celery |(ba)?sh -c .*\bcelery .*(-s|--schedule)[ =]", command)
-        and not app.image
-    ):
-        # It exits cleanly each hour, and writes its state where the app may write.
-        state = "" if re.search(r" (-s|--schedule)[ =]", command) else " --schedule /tmp/celerybeat"
-        command = re.sub(r"""( (?:-s|--schedule)[ =])(?!/tmp/)[^\s'";]+""", r"\1/tmp/celerybeat", command)
-        command = f"timeout --preserve-status 3600 {command}{state}"
     app.put(entry, key, command)
 
 
-def _worker(command: str) -> str:
-    match = WORKER.search(command)
-    return match[0].replace(" ", "") if match else ""
+def _drop_suggested(app: FoundApp, name: str, command: str) -> None:
+    """Removes the process that the source suggested for the same work."""
+    for other_name, other in tuple(app.processes.items()):
+        if _worker(other_name, other) == _worker(name, command) != "":
+            app.drop_suggested(other_name, f"{name} does the same work")
+
+
+def _worker(name: str, command: str) -> str:
+    """Returns a word for the library and the part of it that a process runs, or nothing."""
+    if match := WORKER.search(command):
+        return match[0].replace(" ", "")
+    # Behind a script, only a name shows it.
+    return "beat" if re.search(r"(?<![a-z])(celery)?beat(?![a-z])", f"{name} {command}") else ""

@@ -43,7 +43,7 @@ def _for_key(risk: Risk, text: str, key: str, value: object) -> Question:
     table, _, name = key.partition(".") if "." in key else ("", "", key)
     name = name if re.fullmatch(r"[\w-]+", name, re.ASCII) else json.dumps(name)
     if table == "jobs":
-        line = f'{name} = {{ command = {json.dumps(value)}, at = "minutely", limit = 3600 }}'
+        line = f'{name} = {{ command = {json.dumps(value)}, at = "minutely" }}'
     else:
         line = f"{name} = {json.dumps(value)}"
     return Question(risk, f"{text} in [{f'apps.web.{table}'.rstrip('.')}]", line)
@@ -169,6 +169,17 @@ def no_secret(variable: str, secrets: list[str], risk: Risk = Risk.FAILURE) -> Q
 def not_started(key: str, command: str) -> Question:
     text = "the site does not start {name}. Does the app need it? Then set"
     return _for_key(Risk.FAILURE, text, key, command or "COMMAND")
+
+
+def scheduler_not_started(key: str, command: str) -> Question:
+    text = "the site does not start the scheduler {name}. Does it run without end? Then set in [apps.web.processes]"
+    line = f"{key.partition('.')[2]} = {{ command = {json.dumps(command or 'COMMAND')}, once = true }}"
+    return Question(Risk.FAILURE, text, line)
+
+
+def not_scheduled(command: str) -> Question:
+    text = "the site does not run the jobs of {name}. Does the app need them? Then set each in [apps.web.jobs]"
+    return Question(Risk.FAILURE, text, f'nightly = {{ command = {json.dumps(command)}, at = "*-*-* 03:00" }}')
 
 
 def settings(module: str) -> Question:

@@ -23,13 +23,14 @@ TABLES = {
     "build_args": "",
     "env": "",
     "processes": "",
-    "jobs": "  # one process for the site: started each minute unless it runs, ended after an hour",
+    "jobs": "",
     "database": "",
     "cache": "",
 }
 """With their comments."""
 DEFAULTS = {
     "secret_key_length": "# of SECRET_KEY; a change logs visitors out",
+    "restart_after_failover": "# processes restart gracefully when a failover has cut their connections",
     "database.pool": '# as a plain PostgreSQL; "transaction" serves more workers, without session locks, LISTEN or SET',
     "database.locale": "# sorts text as hosted databases do; only a new database gets it",
 }
@@ -61,10 +62,11 @@ def app_table(app: FoundApp) -> dict[str, Any]:
         "secrets": list(app.secrets),
         # The default stays 32, because another length is another key for the apps that run.
         "secret_key_length": _reads_secret_key(app) and 64,
+        "restart_after_failover": bool(app.processes),
         "build_args": dict(app.build_args),
         "env": dict(app.env),
-        "processes": dict(app.processes),
-        "jobs": {name: {"command": command, "at": "minutely", "limit": 3600} for name, command in app.jobs.items()},
+        "processes": {name: _process(app, name) for name in app.processes},
+        "jobs": {name: _job(app, name) for name in app.jobs},
         "database": dict(app.database),
         "cache": dict(app.cache),
     }
@@ -74,6 +76,15 @@ def app_table(app: FoundApp) -> dict[str, Any]:
         **{key: app.keys[key] for key in ORDER if key in app.keys},
         **{key: value for key, value in optional.items() if value},
     }
+
+
+def _process(app: FoundApp, name: str) -> str | dict[str, Any]:
+    options = app.options[f"processes.{name}"]
+    return {"command": app.processes[name], **options} if options else app.processes[name]
+
+
+def _job(app: FoundApp, name: str) -> dict[str, Any]:
+    return {"command": app.jobs[name], "at": "minutely", **app.options[f"jobs.{name}"]}
 
 
 def _reads_secret_key(app: FoundApp) -> bool:

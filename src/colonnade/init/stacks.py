@@ -146,7 +146,7 @@ def _add_laravel(project: _Project) -> None:
     if (project.folder / "app/Jobs").is_dir() and not re.search("queue:|horizon", " ".join(app.processes.values())):
         add_process(app, "queue", "php artisan queue:work", project.source("app/Jobs"))
     for name in ("routes/console.php", "app/Console/Kernel.php"):
-        if re.search(r"Schedule::|\$schedule->", project.text(name)) and not app.jobs:
+        if re.search(r"Schedule::|\$schedule->", project.text(name)) and "schedule:" not in str(app.commands):
             add_process(app, "schedule", "php artisan schedule:run", project.source(name))
     if route := re.search(r"health:\s*'(/[\w/-]*)'", project.text("bootstrap/app.php")):
         project.suggest("setting", "health", route[1], "bootstrap/app.php")

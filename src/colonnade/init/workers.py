@@ -1,4 +1,4 @@
-"""Background processes: Celery, RQ, Dramatiq and django-q."""
+"""Background processes: the workers of the task queues that a project's source uses."""
 
 from __future__ import annotations
 
@@ -10,11 +10,13 @@ from colonnade.init.found_app import FoundApp
 from colonnade.init.sources import Module, name_of, text_of, texts_in
 
 SCHEDULES = ("beat_schedule", "CELERY_BEAT_SCHEDULE", "CELERYBEAT_SCHEDULE")
+FAILS_ONCE = "after a failover, each idle connection fails one request"
 BY_MANAGE = {
-    "django_rq": "rqworker {queues}",
+    "django_rq": "rqworker {queues} --with-scheduler",
     "django_dramatiq": "rundramatiq",
     "django_q": "qcluster",
     "huey": "run_huey",
+    "procrastinate": "procrastinate worker",
     "background_task": "process_tasks",
 }
 """Django's apps that bring a command for their worker."""
@@ -32,6 +34,39 @@ def add_workers(app: FoundApp, modules: tuple[Module, ...], installed: Iterable[
             app.processes[key] = f"python manage.py {command.format(queues=_queues(modules))}"
     if not names & set(BY_MANAGE):
         _without_django(app, modules)
+        _add_instances(app, modules)
+    _note_libraries(app, modules)
+
+
+def _add_instances(app: FoundApp, modules: tuple[Module, ...]) -> None:
+    """Adds the workers of Huey and Procrastinate, whose commands name an object of the project."""
+    for module in modules:
+        for name, value in module.values.items():
+            kind = name_of(value.func).rpartition(".")[2] if isinstance(value, ast.Call) else ""
+            if "Redis" in kind and kind.endswith("Huey"):
+                # Only a module that has the tasks registers them.
+                with_tasks = (other for other in modules if _has_tasks(other, name))
+                place = f"{next(with_tasks, module).name}.{name}"
+                app.processes.setdefault("huey", f"python -m huey.bin.huey_consumer {place}")
+            elif kind == "App" and "procrastinate" in _imports([module]):
+                app.processes.setdefault("procrastinate", f"procrastinate --app={module.name}.{name} worker")
+
+
+def _has_tasks(module: Module, queue: str) -> bool:
+    return any(name_of(call.func) in (f"{queue}.task", f"{queue}.periodic_task") for call in module.calls)
+
+
+def _note_libraries(app: FoundApp, modules: tuple[Module, ...]) -> None:
+    """Names the settings that libraries need on several servers, which only the project's source can give them."""
+    calls = {name_of(call.func).rpartition(".")[2] for module in modules for call in module.calls}
+    keywords = {keyword.arg for module in modules for call in module.calls for keyword in call.keywords}
+    has_ping = "pool_pre_ping" in keywords or any("pool_pre_ping" in module.texts for module in modules)
+    if not has_ping and "SQLAlchemy" in calls:
+        app.remarks.append(f'{FAILS_ONCE}: set SQLALCHEMY_ENGINE_OPTIONS = {{"pool_pre_ping": True}}')
+    elif not has_ping and calls & {"create_engine", "create_async_engine"}:
+        app.remarks.append(f"{FAILS_ONCE}: give SQLAlchemy's engine pool_pre_ping=True")
+    for name in sorted(calls & {"BackgroundScheduler", "AsyncIOScheduler", "APScheduler"}):
+        app.remarks.append(f"each worker that starts {name} repeats its tasks: start it in a process with once = true")
 
 
 def _queues(modules: Iterable[Module]) -> str:
@@ -60,10 +95,7 @@ def _celery(app: FoundApp, modules: tuple[Module, ...], scheduled: bool) -> None
     app.processes["queue"] = f"celery -A {place} worker --loglevel info"
 
     if scheduled or any(_has_schedule(module) for module in modules):
-        # It exits cleanly each hour, and the next minute starts it with the release that is live by then.
-        app.jobs["beat"] = (
-            f"timeout --preserve-status 3600 celery -A {place} beat --loglevel info --schedule /tmp/celerybeat"
-        )
+        app.processes["beat"] = f"celery -A {place} beat --loglevel info"
 
 
 def _is_celery(function: ast.expr) -> bool:
@@ -88,7 +120,7 @@ def _without_django(app: FoundApp, modules: tuple[Module, ...]) -> None:
             call for m in modules for call in m.calls if name_of(call.func) in ("Queue", "rq.Queue") and call.args
         )
         queues = (text_of(call.args[0]) for call in queue_calls)
-        app.processes["queue"] = " ".join(("rq worker", *dict.fromkeys(name for name in queues if name)))
+        app.processes["queue"] = " ".join(("rq worker", *dict.fromkeys(filter(None, queues)), "--with-scheduler"))
         app.env["RQ_REDIS_URL"] = "${REDIS_URL}"
 
 

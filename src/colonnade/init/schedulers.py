@@ -1,0 +1,121 @@
+"""Makes each scheduler run exactly once in the site, also a scheduler that is part of a queue's worker."""
+
+from __future__ import annotations
+
+import re
+
+from colonnade.init.found_app import FoundApp
+
+SCHEDULER = re.compile(
+    r"(?<![a-z])(?:(?:celery)?beat|(?:rq|(?:run)?ap|run)?sched(?:uler?)?|(?:rq)?crond?|clock(?:work)?|periodiq"
+    r"|supercronic)(?![a-z])"
+)
+ONE_PASS = re.compile(r"schedule:run|\bruncrons\b|\bcron\.php\b|\bcron event run\b")
+"""Commands that do what is due, and end. Cron starts them each minute."""
+LOOP = re.compile(r"\b(?:while|until) ")
+BEAT = re.compile(r"\bcelery\b[^;&|]*? beat(?![\w.-])")
+CELERY_WORKER = re.compile(r"\bcelery\b[^;&|]*? worker(?![\w.-])")
+EMBEDDED_BEAT = re.compile(r" (?:--beat|-(E?)B(E?))(?![\w-])")
+OF_BEAT = re.compile(r" (?:-[AbsSl]|--(?:app|broker|config|workdir|schedule|scheduler|loglevel))[ =]\S+")
+SCHEDULE_FILE = re.compile(r""" (?:-s|--schedule(?:-filename)?)[ =][^\s'";]+""")
+KEPT_SCHEDULE = " --schedule ${COLONNADE_STATE:-/tmp}/celerybeat"
+HUEY = re.compile(r"\b(?:run_huey|djangohuey|huey_consumer(?:\.py)?)(?![\w.-])")
+NOT_PERIODIC = re.compile(r" (?:-n|--no-periodic)(?![\w-])")
+GRACEFUL_TERM = re.compile(r"(?i) (?:-g|--graceful-signal)[ =](?:SIG)?TERM\b")
+BY_THE_CLOCK = re.compile(r"schedule:|crond|supercronic|periodiq|rq-?scheduler|celery.* worker|sidekiq")
+"""Schedulers that count no interval from their own start."""
+
+
+def is_scheduler(name: str, command: str) -> bool:
+    """Returns whether a process's name or command says that it schedules. Options and names of queues do not count."""
+    words = re.sub(r" (?:-Q|-q|--queues?|--schedule)[ =]\S+| --\S+", "", f"{name} {command}")
+    return bool(SCHEDULER.search(words.lower()))
+
+
+def is_one_pass(command: str) -> bool:
+    return bool(ONE_PASS.search(command)) and not LOOP.search(command)
+
+
+def with_kept_schedule(command: str) -> str:
+    """Returns beat's command with its last runs in the folder that outlives a deploy."""
+    beat = BEAT.search(command)
+    if not beat:
+        return command
+    return command[: beat.end()] + KEPT_SCHEDULE + SCHEDULE_FILE.sub("", command[beat.end() :])
+
+
+def has_embedded_beat(command: str) -> bool:
+    worker = CELERY_WORKER.search(command)
+    return bool(worker and EMBEDDED_BEAT.search(command, worker.end()))
+
+
+def is_periodic_huey(command: str) -> bool:
+    consumer = HUEY.search(command)
+    return bool(consumer and not NOT_PERIODIC.search(command, consumer.end()))
+
+
+def needs_sigint(command: str) -> bool:
+    """Returns whether the command is Huey's consumer, which drops its task at SIGTERM."""
+    return bool(HUEY.search(command)) and not GRACEFUL_TERM.search(command)
+
+
+def place_schedulers(app: FoundApp) -> None:
+    """Gives each scheduler a process with `once`. A second call changes nothing."""
+    for name, command in tuple(app.processes.items()):
+        if has_embedded_beat(command):
+            _separate_beat(app, name)
+        elif is_periodic_huey(command):
+            _separate_huey(app, name)
+    for name, command in app.processes.items():
+        options = app.options[f"processes.{name}"]
+        if needs_sigint(command):
+            options.setdefault("stop_signal", "SIGINT")
+        if is_scheduler(name, command):
+            options["once"] = True
+            app.processes[name] = with_kept_schedule(command)
+            _note_intervals(app, name, command)
+
+
+def _note_intervals(app: FoundApp, name: str, command: str) -> None:
+    if BEAT.search(command):
+        app.remarks.append(f"{name} counts intervals anew after a reboot or a move: give rare tasks a crontab()")
+    elif not BY_THE_CLOCK.search(command) and not HUEY.search(command):
+        app.remarks.append(f"{name} may count intervals anew at each deploy: give rare tasks a time of day, or a job")
+
+
+def _separate_beat(app: FoundApp, name: str) -> None:
+    """Takes -B off a worker, and starts beat with the worker's options instead."""
+    command = app.processes[name]
+    head, _, options = command.partition(" worker ")
+    for other in tuple(app.processes):
+        if BEAT.search(app.processes[other]):
+            app.drop_suggested(other, f"{name} has the scheduler")
+    if re.search(r"""[;&|]""", options) or re.search(r"""['"]""", head):
+        app.options[f"processes.{name}"]["once"] = True
+        app.remarks.append(f"{name} has beat, whose intervals begin anew at each deploy: give rare tasks a crontab()")
+        return
+    worker_options = EMBEDDED_BEAT.sub(lambda flag: " -E" if "E" in flag[0] else "", f" {options}")
+    app.processes[name] = f"{head} worker{worker_options}"
+    if not any(BEAT.search(other) for other in app.processes.values()):
+        _add_beside(app, name, "beat", f"{head} beat{''.join(OF_BEAT.findall(worker_options))}")
+
+
+def _separate_huey(app: FoundApp, name: str) -> None:
+    """Leaves periodic tasks to one consumer. Huey has no scheduler that is not a consumer too."""
+    command, key = app.processes[name], f"processes.{name}"
+    has_plain_consumer = any(HUEY.search(other) and not is_periodic_huey(other) for other in app.processes.values())
+    if has_plain_consumer or app.copies.get(key) == 1 or is_scheduler(name, command):
+        app.options[key]["once"] = True
+        return
+    app.processes[name] = HUEY.sub(r"\g<0> --no-periodic", command, count=1)
+    _add_beside(app, name, "periodic", command)
+
+
+def _add_beside(app: FoundApp, worker: str, name: str, command: str) -> None:
+    """Adds a worker's scheduler as a process of its own."""
+    while name in app.processes or name in app.jobs:
+        name += "_2"
+    app.processes[name] = command
+    app.options[f"processes.{name}"] = app.options[f"processes.{worker}"] | {"once": True}
+    for entry in app.account.used_for(f"processes.{worker}"):
+        app.account.declare("process", f"scheduler of {entry.name}", entry.source).use(f"processes.{name}")
