@@ -259,6 +259,8 @@ class App:
     """Seconds until a new release's first healthy answer."""
     canary: int = 5
     """Seconds that it has to stay healthy on the first server before another gets it."""
+    watch: int = 0
+    """Seconds for which it then serves visitors there, beside the old release."""
     migrate_limit: int = 600
     """Seconds after which a migration is ended."""
     keep: int = 5

@@ -147,5 +147,7 @@ async def make_live(
         settings = state.generations(bundle.release, app.runtime, applied=applied)[first].settings
         record["irreversible"] = await Migration(releases.servers, releases.log, settings).run(state, intent)
         checks = Checks(app.start, app.canary if intent.base else 0, judge_pages=True, judge_processes=True)
+        if intent.base and (applied or intent.base != intent.target):
+            checks = replace(checks, watch=app.watch)
         await releases.roll_out(state, intent, checks, applied=applied)
     return bundle.release

@@ -274,6 +274,15 @@ class AppTable(Table):
         description="The seconds for which a deploy watches a new release on the first server, before the next server "
         "gets the release.",
     )
+    watch: int = Field(
+        default=0,
+        ge=0,
+        le=3600,
+        examples=[30],
+        description="The seconds for which a new release serves visitors on the first server, beside the old release. "
+        "A release that fails clearly more often goes back. On a quiet site the deploy goes on sooner. `init` writes "
+        "30, and 0 turns the watch off.",
+    )
     migrate_limit: int = Field(
         default=600, ge=1, le=86400, description="The seconds after which a migration is stopped."
     )
