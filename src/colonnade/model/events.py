@@ -9,7 +9,7 @@ LABELS = "kind, subject, text, cause, at"
 CAUSE = "cause"
 """The kind of what is no event itself, and explains the next one with the same `subject`."""
 CAUSE_ENDED = "cause ended"
-"""The kind that takes back earlier causes with the same `subject` and `text`, if they have explained no event."""
+"""The kind that takes back unused causes with the same `subject`, whose `text` begins with its own."""
 KEPT = "site:event:timestamp"
 """The series in which monitors keep events, also those of a server that is lost or removed."""
 DAYS = 30

@@ -50,6 +50,13 @@ def test_what_happened_long_before_is_no_cause():
     assert "left no reason" in timeline(stopped, (900, "b", PATRONI, PROMOTED))[0][1]
 
 
+def test_the_crash_of_a_replica_that_streams_again_is_no_cause():
+    crashed = ({"_PID": "1", "UNIT": "patroni.service"}, "patroni.service: Main process exited, code=killed")
+    streams = (PATRONI, "[9] LOG:  started streaming WAL from primary at 0/3000000 on timeline 1")
+    lines = ((10, "c", *crashed), (15, "a", *crashed), (16, "c", *streams), (33, "b", PATRONI, PROMOTED))
+    assert timeline(*lines) == [("b is primary of the database", "Patroni on a crashed")]
+
+
 def test_the_restart_of_a_replica_is_no_cause():
     def restart(seconds, server):
         return (

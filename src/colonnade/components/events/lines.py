@@ -29,13 +29,13 @@ def _rule(fields: dict[str, str], pattern: str, kind: str, subject: str, text: s
 
 # Only the holder of the lock logs these. "Postgresql is not running" comes at each start of a replica too.
 CRASHED = r"(?:Primary crashed\. Failing over|starting as readonly because i had the session lock)"
-STOPPED = "Patroni on {server} was stopped"
+OF_PATRONI = "Patroni on {server}"
 DATABASE_CAUSES = (
     (PATRONI, PATRONI_SAYS + "(?:switchover|manual failover): demoting myself", "{server} was asked to hand over"),
     (PATRONI, PATRONI_SAYS + "demot(?:ing|ed) self because (?:DCS is not|failed to update)", "{server} lost etcd"),
     (PATRONI, PATRONI_SAYS + CRASHED, "PostgreSQL on {server} was not running"),
-    (ABOUT_PATRONI, "^Stopping ", STOPPED),
-    (ABOUT_PATRONI, "Main process exited, code=(?:killed|dumped)", "Patroni on {server} crashed"),
+    (ABOUT_PATRONI, "^Stopping ", f"{OF_PATRONI} was stopped"),
+    (ABOUT_PATRONI, "Main process exited, code=(?:killed|dumped)", f"{OF_PATRONI} crashed"),
     (HANG_DETECTOR, pattern_of(KILLING), "PostgreSQL on {server} committed nothing for {seconds} s"),
     (FAILOVER, pattern_of(FENCED), "{primary} did not answer its replicas"),
     (FAILOVER, pattern_of(FENCED_ITSELF).replace("<server>", "<name>"), "{server} was cut off from the others"),
@@ -53,7 +53,7 @@ RULES = (
     ),
     *(_rule(fields, pattern, CAUSE, DATABASE, text) for fields, pattern, text in DATABASE_CAUSES),
     # `patch` and `apply` restart the replicas just before the primary hands over.
-    _rule(PATRONI, POSTGRES_SAYS + "started streaming WAL from primary", CAUSE_ENDED, DATABASE, STOPPED),
+    _rule(PATRONI, POSTGRES_SAYS + "started streaming WAL from primary", CAUSE_ENDED, DATABASE, OF_PATRONI),
     # Only the Sentinel that leads the failover logs this.
     _rule(
         SENTINEL,

@@ -26,7 +26,7 @@ def events(answers: Mapping[str, Sequence[Sample] | None]) -> tuple[Event, ...]:
             causes.setdefault(subject, []).append(sample)
             continue
         if kind == CAUSE_ENDED:
-            causes[subject] = [cause for cause in causes.get(subject, ()) if cause.labels.get("text") != text]
+            causes[subject] = [cause for cause in causes.get(subject, ()) if not _begins_with(cause, text)]
             continue
         recent = (cause for cause in causes.pop(subject, ()) if sample.value - cause.value < EARLIEST_CAUSE)
         reasons = dict.fromkeys(cause.labels.get("text", "") for cause in recent)
@@ -36,3 +36,9 @@ def events(answers: Mapping[str, Sequence[Sample] | None]) -> tuple[Event, ...]:
 
 def _order(sample: Sample) -> float:
     return sample.value - SKEW if sample.labels.get("kind") == CAUSE else sample.value
+
+
+def _begins_with(cause: Sample, text: str) -> bool:
+    """Compare whole words, so that a text about db1 ends no cause about db10."""
+    words = text.split()
+    return cause.labels.get("text", "").split()[: len(words)] == words
