@@ -14,7 +14,7 @@ def without_machines(monkeypatch, request, run):
     for place, fakes in {
         load: {"request": request, "PAUSE": 60},
         observer: {"request": request, "PAUSE": 0},
-        observer.Observer: {"stored": lambda _: {}},
+        observer.Observer: dict.fromkeys(("stored", "_read_status"), lambda _: {}),
         Shell: {"run": run, "find_machines": lambda _: None},
         Life: dict.fromkeys(("_check", "_remember"), lambda *_: None),
     }.items():

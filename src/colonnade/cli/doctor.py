@@ -22,6 +22,7 @@ from colonnade.observe.unfinished_changes import find_unfinished_changes
 from colonnade.operations.old_python import find_old_pythons
 from colonnade.operations.opening.run_record import write_metrics
 from colonnade.operations.operator_access import secrets_findings
+from colonnade.operations.status_report import outage_findings, read_status_report
 from colonnade.operations.unused_data import find_unused_data
 from colonnade.remote.fleet import open_fleet
 
@@ -51,4 +52,6 @@ async def _diagnose(session: Session) -> list[Finding]:
             findings.append(replace(finding, hint=with_given_options(finding.hint)))
         # For the dashboard. A monitor that cannot be reached is a finding already.
         await write_metrics(session.site, fleet, "doctor", as_samples(Diagnosis(time(), tuple(findings))), HELP)
-    return findings
+        # Not for the dashboard, which would show an outage until the next run.
+        outages = outage_findings(session.site, await read_status_report(session, fleet))
+    return [*(replace(outage, hint=with_given_options(outage.hint)) for outage in outages), *findings]

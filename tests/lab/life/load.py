@@ -11,11 +11,12 @@ from dataclasses import dataclass, field
 from http.client import HTTPException, HTTPSConnection
 from itertools import cycle
 from threading import Event, Thread
-from time import strftime, time_ns
+from time import monotonic, strftime, time_ns
 
 from tests.lab.life.model import NAMES
 from tests.lab.life.project import host
 from tests.lab.life.shell import Shell
+from tests.lab.visitor_ledger import Visit
 
 PAUSE = 0.4
 TIMEOUT = 15
@@ -56,6 +57,7 @@ class Load:
     """Keys by app and kind. The key `14-350` is of period 14."""
     failures: list[str] = field(default_factory=list)
     """The requests of this step that have failed, although their app had to serve."""
+    visits: list[Visit] = field(default_factory=list)
     orders: tuple[int, Collection[str], Collection[str]] = (0, (), ())
 
     def enter(self, period: int, apps: Collection[str], excused: Collection[str] = ()) -> None:
@@ -88,6 +90,7 @@ class Load:
             return False
         key, sent = f"{period}-{time_ns()}", strftime("%T")
         status, body = request(shell, app, "POST", f"{kind}/{key}")
+        self.visits.append(Visit(app, kind, status, monotonic()))
         if status == 200 and body.split()[0] == app:
             self.acknowledged[app, kind].add(key)
             return True

@@ -12,6 +12,7 @@ from tests.lab.life.load import Load, request
 from tests.lab.life.model import Site
 from tests.lab.life.project import host
 from tests.lab.life.shell import Shell
+from tests.lab.visitor_ledger import disagreements
 
 # Seconds. Alerts end in less, and so does the wait of a job whose last run was lost with its server.
 PATIENCE = 240
@@ -75,7 +76,10 @@ class Observer:
         return {"workers": invariants.started_workers(self.site, self.look("programs"))}
 
     def serving(self) -> Problems:
-        return {"serves": self._wrong_answers()}
+        wrong_answers = list(self._wrong_answers())
+        if wrong_answers:
+            self._read_status()
+        return {"serves": wrong_answers}
 
     def _wrong_answers(self) -> Iterator[str]:
         for app in self.site.running:
@@ -103,9 +107,17 @@ class Observer:
         }
 
     def reported(self) -> Problems:
-        if not (printed := self.shell.run("colonnade status -e lab -o json", is_step=False).output):
+        if not (document := self._read_status()):
             return {"status": ["status has failed: see life.log"]}
-        return {"status": invariants.status(self.site, self.look("database"), json.loads(printed))}
+        return {"status": invariants.status(self.site, self.look("database"), document)}
+
+    def _read_status(self) -> dict:
+        """Return what `status` prints. If the visitors contradict it, no later look makes up for that."""
+        began = monotonic()
+        document = json.loads(self.shell.run("colonnade status -e lab -o json", is_step=False).output or "{}")
+        if document and (problems := list(disagreements(self.load.visits, document, began, monotonic()))):
+            self.problems["visitors"] = problems
+        return document
 
     def alerted(self) -> Problems:
         return {"alerts": invariants.alerts(self.site, self.look("alerts"))}
