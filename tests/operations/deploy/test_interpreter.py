@@ -7,6 +7,8 @@ import json
 import os
 import re
 import shutil
+import subprocess
+import sys
 from dataclasses import replace
 from datetime import date
 from pathlib import Path
@@ -15,6 +17,7 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.model.app import App
+from colonnade.onhost.steps.release import variables
 from colonnade.operations import old_python
 from colonnade.operations.deploy.build.bundle import build
 from colonnade.operations.deploy.build.check import check
@@ -70,7 +73,24 @@ def test_the_layer_has_what_a_server_needs_and_looks_for_debians_data(bundle):
 def test_commands_lead_to_the_layer(bundle):
     built = bundle(python="3.12")
     target = f"/srv/colonnade/web/layers/{built.of('python')[0].name}/bin/python3.12".encode()
-    assert contents(built, "site") == dict.fromkeys(("bin/python", "bin/python3", "bin/python3.12"), target)
+    commands = {name: content for name, content in contents(built, "site").items() if name.startswith("bin/")}
+    assert commands == dict.fromkeys(("bin/python", "bin/python3", "bin/python3.12"), target)
+
+
+def test_only_the_apps_interpreter_finds_its_packages(bundle, tmp_path):
+    """This computer's Python stands for the release's."""
+    python, site = Path(sys.executable).resolve(), tmp_path / "release/site"
+    files = contents(bundle(python="3.12"), "site")
+    packages = site / "lib/python{}.{}/site-packages".format(*sys.version_info)
+    packages.mkdir(parents=True)
+    (packages / "colonnade.pth").write_bytes(files["lib/python3.12/site-packages/colonnade.pth"])
+    (site / "pyvenv.cfg").write_text(re.sub("/srv/.*", str(python.parent), files["pyvenv.cfg"].decode()))
+    (site / "bin").mkdir()
+    (site / "bin/python3").symlink_to(python)
+    (site / "pictures.py").touch()
+    subprocess.run([site / "bin/python3", "-c", "import pictures"], env={}, check=True)
+    assert f"\nPYTHONPATH={site.parent}/app\n" in variables(str(site.parent), "1")
+    assert "pyvenv.cfg" not in contents(bundle(python="3.12", env=(("PYTHONPATH", "src:../site"),)), "site")
 
 
 def test_a_newer_build_comes_with_the_next_days_deploy(bundle, channel, cache):
@@ -107,7 +127,7 @@ def test_each_processor_gets_its_build_whatever_debians_python_is(folder, write,
     built = build(app, print, targets, cache=cache)
     for target in targets:
         site, own = (layer for layer in built.of("site", "python") if layer.fits(target.python, target.machine))
-        assert own.name in site.members[0].target
+        assert own.name in next(member.target for member in site.members if member.name == "bin/python")
         assert (b"linux-aarch64" in own.members[0].read()) == (target.machine == "aarch64")
     with pytest.raises(UserError, match=r"conda-forge has no Python 3\.14 for aarch64"):
         check(replace(app, python="3.14"), targets[2], print, cache)

@@ -32,6 +32,8 @@ FOLDER = "/"
 """The key of an empty folder."""
 USER_BASE = ".user-base"
 """In a layer of packages that have .pth files: PYTHONUSERBASE."""
+VENV, TERMINFO = "pyvenv.cfg", ".terminfo"
+"""In a layer of packages that is a virtual environment."""
 KEY = r"[0-9a-f]{64}x?(\.-?\d+)?"
 """Of a file: its digest, whether it is executable, and its time."""
 ACCOUNTS = ("etc/passwd", "etc/group", ".colonnade/passwd", ".colonnade/group")

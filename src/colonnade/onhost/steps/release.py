@@ -15,7 +15,7 @@ from colonnade.onhost.lib.answers import Document, Failed
 from colonnade.onhost.lib.document_versions import stamp
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.metrics import Sample, path_of, write_metrics
-from colonnade.onhost.steps.layers import USER_BASE, require_usable_as
+from colonnade.onhost.steps.layers import TERMINFO, USER_BASE, VENV, require_usable_as
 from colonnade.onhost.steps.release_state import discard, history, link, one_at_a_time, root_of
 from colonnade.onhost.steps.unfinished import attend
 
@@ -44,8 +44,12 @@ def add_release(app: str, release: str, layers: Mapping[str, str], record: Docum
 
 def variables(folder: str, release: str) -> str:
     """Returns the variables that every process of the release gets."""
-    base = f"{folder}/site/{USER_BASE}"
-    return f"COLONNADE_RELEASE={release}\n" + (f"PYTHONUSERBASE={base}\n" if os.path.isdir(base) else "")
+    site, lines = f"{folder}/site", f"COLONNADE_RELEASE={release}\n"
+    if os.path.isfile(f"{site}/{VENV}"):
+        return f"{lines}PYTHONPATH={folder}/app\nTERMINFO_DIRS={site}/{TERMINFO}:/usr/share/terminfo\n"
+    if os.path.isdir(f"{site}/{USER_BASE}"):
+        return f"{lines}PYTHONUSERBASE={site}/{USER_BASE}\n"
+    return lines
 
 
 @one_at_a_time()

@@ -14,7 +14,15 @@ from pathlib import Path
 from colonnade.components.app.api import ROOT
 from colonnade.model.app import App
 from colonnade.model.plurals import first_few
-from colonnade.operations.deploy.build import front_end, ignore, interpreter, own_package, requirements, uploads
+from colonnade.operations.deploy.build import (
+    front_end,
+    ignore,
+    interpreter,
+    own_package,
+    requirements,
+    uploads,
+    virtual_environment,
+)
 from colonnade.operations.deploy.build import packages as dependencies
 from colonnade.operations.deploy.build import source_tree as tree
 from colonnade.operations.deploy.build import static_files as static
@@ -122,8 +130,10 @@ def _packages(
     if python.build is None:
         return _Packages((layer("site", members, target.python, target.machine),), target.python, installed, versions)
     own = interpreter.interpreter_layer(app, python.build, cache, log)
-    site = layer("site", (*members, *interpreter.commands(app, own)), machine=target.machine)
-    return _Packages((site, own), own.name, installed, versions)
+    members, name = (*members, *interpreter.commands(app, own)), own.name
+    if virtual_environment.is_used(app):
+        members, name = (*members, *virtual_environment.files(app, own)), f"{name} venv"
+    return _Packages((layer("site", members, machine=target.machine), own), name, installed, versions)
 
 
 def _in_image(app: App, images: dict[str, tuple[Layer, ...]], cache: Path) -> Bundle:
