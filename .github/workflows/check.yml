@@ -23,7 +23,7 @@ jobs:
     container: debian:13
     timeout-minutes: 20
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make openssh-client
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git make openssh-client
       - uses: actions/checkout@v5
       - run: make check
 

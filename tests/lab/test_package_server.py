@@ -24,6 +24,9 @@ needs_apt = pytest.mark.skipif(not Path(package_server.DOWNLOAD[0]).exists(), re
 class Mirror(BaseHTTPRequestHandler):
     """Each file holds the number of its request."""
 
+    # Lets the client close the connection. Python would close it without TLS's last message, which apt 3 demands.
+    protocol_version = "HTTP/1.1"
+
     def do_GET(self):
         self.server.requests.append((self.path, self.headers["Authorization"]))
         self.send_response({"missing": 404, "broken": 403}.get(self.path.rpartition("/")[2], 200))

@@ -120,6 +120,8 @@ def test_what_is_read_is_what_the_plan_compares(agent: Agent, monkeypatch: pytes
         monkeypatch.setattr(read, name, lambda answer=answer: answer)
     monkeypatch.setattr(read, "facts", lambda address, public, manifest: {"memory": 1, "cpus": 1})
     monkeypatch.setattr(read, "unit_states", agent.unit_states)
+    monkeypatch.setattr(read, "active", lambda names: set())
+    monkeypatch.setattr(read, "UNITS", ())
     monkeypatch.setattr(read, "RELEASES", str(agent.path("srv")))
     seen = read.read_server("10.0.0.1", [])
     assert seen["files"] == {str(path): lib_hashes.describe(str(path))}

@@ -155,6 +155,7 @@ def test_a_real_process_whose_program_was_replaced_is_found(tmp_path: Path, monk
     program.write_bytes(Path("/bin/sleep").read_bytes())
     program.chmod(0o755)
     monkeypatch.setattr(needs_restart, "unit_of", lambda process: f"{process}.service")
+    monkeypatch.setattr(needs_restart, "shown_by_systemd", lambda names, properties: {})
     pattern = needs_restart.DELETED.pattern.replace("/usr|", f"{tmp_path}|/usr|")
     monkeypatch.setattr(needs_restart, "DELETED", re.compile(pattern, re.MULTILINE))
     process = subprocess.Popen([str(program), "30"])

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import re
+from dataclasses import replace
 from functools import cache
 
 import pytest
@@ -41,7 +42,8 @@ def test_specs_pass_check_and_no_name_is_gone(commit, tmp_path):
     for app in (app for site in sites for app in site.apps):
         # Images need podman or docker.
         if not app.image:
-            check(app, Target("3.13", "x86_64"), print, tmp_path / "cache")
+            # For the app's version of Python, without asking conda-forge for its build.
+            check(replace(app, python=None), Target(app.python or "3.13", "x86_64"), print, tmp_path / "cache")
     today = surface(sites, VAULT)
     today["spec keys"] += [name for name in recorded(commit)["names"]["spec keys"] if is_renamed(name)]
     before = recorded(commit)["names"].items()

@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+import sys
 from pathlib import Path
 
 import pytest
@@ -7,6 +8,9 @@ import pytest
 from colonnade.errors import UserError
 from colonnade.spec import load
 from tests.spec.conftest import ALL, APP, HEAD
+
+# From Python 3.14 on, `Path.is_file` hides the error.
+TOO_LONG = "File name too long" if sys.version_info < (3, 14) else "there is no file"
 
 
 @pytest.mark.parametrize(
@@ -16,7 +20,7 @@ from tests.spec.conftest import ALL, APP, HEAD
         ('[alerts]\nwebhook = " https://example.com"', "expected a URL"),
         ('[monitor]\nrunbooks = "https://example.com/{{a"', "begins a template"),
         ('[web]\nmax_body = "99999999999999999999m"', "a size that nginx can count"),
-        (f'[apps.b]\npath = "."\nhost = "b.example.com"\ndockerfile = "{"a" * 300}"', "File name too long"),
+        (f'[apps.b]\npath = "."\nhost = "b.example.com"\ndockerfile = "{"a" * 300}"', TOO_LONG),
     ],
     ids=["smtp", "webhook", "runbooks", "max_body", "path"],
 )

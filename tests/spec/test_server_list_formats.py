@@ -161,7 +161,8 @@ ALIASES = "a0: &a0 [1]\n" + "".join(f"a{n}: &a{n} [*a{n - 1}, *a{n - 1}]\n" for 
     [
         (ALIASES, "too deep or too large"),
         ("a: " + "[" * 5000, "too deep or too large"),
-        ("[" * 100_000, "too deep or too large"),
+        # From Python 3.14 on, the size of the stack limits the depth.
+        ("[" * 2_000_000, "too deep or too large"),
         ('{"web1": "10.1.0.5",\n', "stdin:2:1: not JSON"),
         ("name: a\nip: 10.1.0.5\nname: b\nip: 10.1.0.6", "stdin:3: name is defined twice"),
         ("all:\n  hosts:\n\tweb1: {ip: 10.1.0.5}", "stdin:3:1: not YAML"),

@@ -83,7 +83,11 @@ class Cache:
             logins.write_text(login)
             options = ("-o", f"Dir::Etc::netrc={logins}") if login else ()
             command = [*self.prefix, *DOWNLOAD, *options, "download-file", url, str(file)]
-            done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+            # apt would translate the message by which a missing file is recognised.
+            in_english = {**os.environ, "LC_ALL": "C"}
+            done = subprocess.run(
+                command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False, env=in_english
+            )
             if done.returncode or not file.is_file():
                 raise DownloadError(done.stderr or done.stdout)
             file.replace(path)
