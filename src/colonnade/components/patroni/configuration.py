@@ -45,6 +45,8 @@ ANY_LAG = 1 << 62
 # Options of `patronictl edit-config` with which a primary commits alone, until `heal` sees a replica again. To turn
 # only strict mode off is not enough: Patroni 4.0 then leaves synchronous_standby_names as it is.
 COMMIT_ALONE = f"-s synchronous_mode=false -s maximum_lag_on_failover={ASYNCHRONOUS_LAG} -s {WITHOUT_REPLICA}=true"
+# initdb would take the first server's time zone. A cluster that exists keeps its zone.
+IN_UTC = ({"set": "timezone=Etc/UTC"}, {"set": "log_timezone=Etc/UTC"})
 
 
 def dynamic(layout: Layout) -> dict[str, Any]:
@@ -104,7 +106,7 @@ def local(layout: Layout, server: Server) -> str:
         "etcd3": _etcd(layout, client),
         "bootstrap": {
             "dcs": dynamic(layout),
-            "initdb": [{"encoding": "UTF8"}, {"locale": "C.UTF-8"}, "data-checksums"],
+            "initdb": [{"encoding": "UTF8"}, {"locale": "C.UTF-8"}, "data-checksums", *IN_UTC],
         },
         "postgresql": _postgresql(layout, server),
         "log": {"level": "INFO"},
