@@ -22,6 +22,9 @@ KERNEL = "linux-image-"
 # whose updates are no reason to reboot: these wait for the next one.
 LEFT_ALONE = (
     "dbus",
+    "dhcpcd",
+    "hc-net-ifup@",
+    "ifup@",
     "getty@",
     "console-getty",
     "serial-getty@",
