@@ -48,7 +48,7 @@ class Site:
         self.actual = {
             name: replace(a, manifest={**a.manifest, "last_apply": record}) for name, a in read(world).items()
         }
-        for name in ASK_SERVERS.split():
+        for name in (*ASK_SERVERS.split(), "require_ready_servers"):
             steps.note(apply_guards, name)
         steps.note(apply_guards, "review_data", lambda session, state, plan, intent: (plan, []))
         steps.note(apply, "read_warnings", ())

@@ -44,6 +44,7 @@ def applying(steps):
     with_state(steps, apply)
     for name in ("require_newest", "require_no_restore", "require_same_passphrase", "has_other_records"):
         steps.note(apply_guards, name)
+    steps.note(apply_guards, "require_ready_servers")
     for name in ("store_vault", "fetch_programs", "record_beginning", "record_apply"):
         steps.note(apply, name)
     steps.note(apply.Execution, "run", {})
@@ -53,7 +54,14 @@ def applying(steps):
 def test_an_apply_checks_locks_executes_and_records(applying):
     assert ": applied " in applying.run("apply", "--yes")
     assert applying.events == [
-        *("read_site_state", "require_newest", "require_no_restore", "require_same_passphrase", "site_lock"),
+        *(
+            "read_site_state",
+            "require_newest",
+            "require_no_restore",
+            "require_ready_servers",
+            "require_same_passphrase",
+            "site_lock",
+        ),
         *(
             "recorded_run",
             "has_other_records",

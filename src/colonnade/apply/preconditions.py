@@ -90,8 +90,9 @@ def used_ports(design: Design, name: str, actual: Actual) -> list[tuple[str, str
     problems = []
     for listener in design.layout.listeners_on[name]:
         holder, process = actual.ports.get(listener.port, ("", 0))
+        is_ssh_socket = listener.name == "ssh" and holder == "systemd"
         # Workers belong to a generation, and are no units of the design.
-        if holder and holder not in units and not is_worker(listener.name, holder):
+        if holder and holder not in units and not is_ssh_socket and not is_worker(listener.name, holder):
             problem = f"port {listener.port}, which {listener.component} needs, is held by {holder} (process {process})"
             problems.append((name, problem, f"disable it: systemctl disable --now {holder}"))
     return problems

@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from contextlib import nullcontext
 from typing import cast
 
+from colonnade.apply.access_changes import split_by_lease
+from colonnade.apply.confirm_access import confirmed_by_login
 from colonnade.apply.new_servers.execute import copy_app_state
 from colonnade.apply.send_program import send_program
 from colonnade.errors import UserError
@@ -14,6 +17,7 @@ from colonnade.model.plan import PROGRAMS, RELEASE, Change, Step
 from colonnade.model.progress import Progress
 from colonnade.model.site import Site
 from colonnade.model.step_words import awaited
+from colonnade.onhost.steps.access_lease import AccessLease
 from colonnade.onhost.steps.apply import carry_out
 from colonnade.onhost.steps.plan_steps import Answer, ServerStep
 from colonnade.remote.agent import follow
@@ -57,6 +61,14 @@ async def try_changes(site: Site, fleet: Fleet, changes: Iterable[Change], progr
 
 
 async def _run_in_agent(site: Site, remote: Remote, changes: list[Change], progress: Progress) -> None:
+    for part, lease in split_by_lease(changes, site.access):
+        async with confirmed_by_login(remote, site.access, lease, progress) if lease else nullcontext():
+            await _run_steps(site, remote, part, lease, progress)
+
+
+async def _run_steps(
+    site: Site, remote: Remote, changes: Sequence[Change], lease: AccessLease | None, progress: Progress
+) -> None:
     name, steps = remote.server.name, [_with_patience(site, change.step) for change in changes]
     texts = [*map(awaited, changes), ""]
 
@@ -71,7 +83,7 @@ async def _run_in_agent(site: Site, remote: Remote, changes: list[Change], progr
 
     progress.begin(name, changes[0].component)
     with waiting_for(progress.activity, name, texts[0]) as waiting:
-        await follow(remote, on_answer, carry_out, steps)
+        await follow(remote, on_answer, carry_out, steps, lease)
 
 
 def _with_patience(site: Site, step: Step) -> ServerStep:

@@ -11,6 +11,7 @@ import typer
 
 from colonnade.apply.file_diffs import with_diffs
 from colonnade.apply.preconditions import require_supported_debian
+from colonnade.apply.preflight.inspect import review_servers
 from colonnade.apply.stored_data.refusals import Intent
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
@@ -46,6 +47,9 @@ async def _plan(session: Session, output: str, exit_code: bool) -> int:
         plan = state.plan()
         await require_room(session, state, plan)
         plan, refusals = await review_data(session, state, await with_diffs(plan, state.fleet), Intent())
+        if plan.changes:
+            of_servers, _ = await review_servers(state.design, state.fleet, state.actual, plan, try_ports=False)
+            refusals += of_servers
         error, unfinished = await asyncio.gather(
             revision_error(session.site, session.vault, state.fleet), read_unfinished_changes(session.site, state.fleet)
         )

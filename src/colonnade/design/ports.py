@@ -9,6 +9,7 @@ from itertools import count
 
 from colonnade.components import discover
 from colonnade.components.app.api import CROWDED, position_of
+from colonnade.components.nftables.api import NftablesOptions
 from colonnade.errors import UserError
 from colonnade.model.layout import Facts, Listener
 from colonnade.model.site import Site
@@ -42,6 +43,9 @@ def require_distinct_ports(site: Site, facts: Mapping[str, Facts]) -> None:
     holders: dict[tuple[str, str, int], Listener] = {}
     site = with_ports(site, facts)
     for server in site.servers:
+        for rule in site.option(NftablesOptions).vpn:
+            port, protocol = rule.split("/")
+            holders[server.name, protocol, int(port)] = Listener("[firewall]", "vpn", server.name, int(port))
         offers = (offer for c in discover().values() if c.on(server) for offer in c.listen(site, server))
         for listener in (offer for offer in offers if isinstance(offer, Listener)):
             holder = holders.setdefault((server.name, listener.protocol, listener.port), listener)

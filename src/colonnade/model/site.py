@@ -16,6 +16,7 @@ from colonnade.model.partner import Partner
 
 Options = TypeVar("Options")
 
+SSH_PORT = 22
 SSH_TIMEOUT = 60
 
 
@@ -91,6 +92,15 @@ class Access:
     """Seconds that a server which is on may make no progress with a login or the start of a unit."""
     deploy_key: str | None = field(default=None, repr=False)
     """A private key in place of `key`. Servers take no code from it, only the requests of a deploy or a rollback."""
+    port: int | None = None
+    """To which the operator connects."""
+    sshd_ports: tuple[int, ...] = ()
+    """On which sshd is told to listen. Without any, that is left to the server's own configuration."""
+
+    @property
+    def open_ports(self) -> tuple[int, ...]:
+        """The ports that the firewall opens for SSH."""
+        return self.sshd_ports or (SSH_PORT,)
 
     @property
     def patience(self) -> float:

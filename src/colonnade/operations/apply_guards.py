@@ -15,6 +15,7 @@ from colonnade.apply.preconditions import (
     require_voters_stay,
 )
 from colonnade.apply.preflight.app_packages import require_app_packages
+from colonnade.apply.preflight.inspect import review_servers
 from colonnade.apply.standby import require_partner_known, require_same_servers
 from colonnade.apply.stored_data.refusals import Intent
 from colonnade.design.ports import require_distinct_ports
@@ -116,9 +117,18 @@ async def _guard_changes(session: Session, state: SiteState, plan: Plan) -> None
     await require_none_removed(session.site, state.fleet, plan)
     require_same_members(session.site, state.actual)
     require_free_ports(state.design, state.actual)
+    await require_ready_servers(session, state, plan)
     await require_room(session, state, plan)
     await require_app_packages(state.design, state.fleet, state.actual, session.log)
     await require_same_passphrase(state.design, state.fleet, plan)
+
+
+async def require_ready_servers(session: Session, state: SiteState, plan: Plan) -> None:
+    """Make the checks of `check --connect`. Raise UserError for a lockout or a certain failure, and log the rest."""
+    refusals, warnings = await review_servers(state.design, state.fleet, state.actual, plan, try_ports=True)
+    raise_first(session, refusals)
+    for warning in warnings:
+        session.log(f"warning: {warning}")
 
 
 def require_same_plan(session: Session, agreed: Plan, now: Plan) -> None:

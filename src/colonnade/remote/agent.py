@@ -19,7 +19,7 @@ from typing import Any, ParamSpec, TypeVar
 from colonnade.errors import UserError
 from colonnade.model.sources import needed_modules, source_text, without_comments
 from colonnade.remote.connection import AgentProcess, KeyRemote, Remote
-from colonnade.remote.login import unreachable
+from colonnade.remote.login import LoginRefused, unreachable
 from colonnade.version import VERSION
 
 P = ParamSpec("P")
@@ -32,7 +32,8 @@ COMMAND = (
     '\'import sys;i=sys.stdin.buffer;exec(compile(i.read(int(i.readline())),"colonnade","exec"))\''
 )
 BOOT = f"""
-import binascii, json, sys, types, zlib
+import binascii, json, os, sys, types, zlib
+os.umask(0o022)
 for name in ("colonnade", "colonnade.onhost", "colonnade.version"):
     sys.modules[name] = types.ModuleType(name)
     sys.modules[name].__path__ = []
@@ -59,7 +60,10 @@ CAUSES = (
     ),
     ("sudo: (command )?not found", "there is no sudo", "install it, or log in as root: user under [ssh]"),
     ("/usr/bin/python3: (not found|No such file)", "there is no Python", "apt-get install python3"),
+    ("Password change required", "the account's password has expired", "log in once with ssh, and set a new one"),
 )
+# What cloud-init lets root's key print.
+OTHER_USER = re.compile(r'login as the user "([\w.-]+)"')
 
 
 class StepFailed(UserError):
@@ -90,7 +94,7 @@ async def follow(
 ) -> None:
     """Runs a step that is a generator, and calls `on_answer` with each value as it comes."""
     status, error = await remote.stream(
-        COMMAND, payload(step, *args, **kwargs), lambda line: on_answer(json.loads(line))
+        COMMAND, payload(step, *args, **kwargs), lambda line: on_answer(parse_answer(remote, line))
     )
     if status != 0:
         raise agent_error(remote, step.__name__, error)
@@ -181,8 +185,30 @@ def _source(module: str) -> str:
     return without_comments(source_text(module))
 
 
+def parse_answer(remote: Remote, line: bytes) -> Any:
+    """Returns a line of the agent as a value. Raises UserError for a text that the login has printed before it."""
+    try:
+        return json.loads(line)
+    except ValueError as error:
+        raise _foreign_text(remote, line) from error
+
+
+def _foreign_text(remote: Remote, line: bytes) -> UserError:
+    text = line.decode(errors="replace").strip()
+    if text.startswith(('{"', '["')) and not line.endswith(b"\n"):
+        return unreachable(remote.server, "the connection was lost", "run the command again")
+    # After a text without a line break comes the answer, which may have secrets.
+    problem = f"the login prints a text of its own: {text.partition('{')[0][:200]!r}"
+    if other := OTHER_USER.search(text):
+        return LoginRefused(remote.server, problem, f'user = "{other[1]}" in [ssh]')
+    hint = "let ~/.bashrc on the server print only in a terminal; if the text names another user, set user in [ssh]"
+    return LoginRefused(remote.server, problem, hint)
+
+
 def _result(remote: Remote, line: bytes) -> Any:
-    answer = json.loads(line)
+    answer = parse_answer(remote, line)
+    if not isinstance(answer, dict):
+        raise _foreign_text(remote, line)
     if "problem" in answer:
         raise StepFailed(remote.server.name, answer["problem"], "see colonnade status", detail=answer["detail"])
     return answer["answer"]

@@ -18,6 +18,8 @@ from colonnade.remote.login import log_in, unreachable
 from colonnade.remote.ssh_library import asyncssh
 
 PIECE = 256 << 10
+# A hardened image has 027 or 077, with which daemons could not read what a command creates.
+UMASK = "umask 022; "
 AGAIN = "run the command again"
 
 
@@ -103,11 +105,11 @@ class Remote:
 
     def command(self, words: str) -> str:
         """The words as root's own shell would read them: sudo alone would take one command, without `cd` and `&&`."""
-        return self.shell(words) if self.sudo else words
+        return self.shell(words) if self.sudo else UMASK + words
 
     def shell(self, script: str) -> str:
         """A command that runs it with /bin/sh as root, whose login shell may be any."""
-        return f"{'sudo -n ' if self.sudo else ''}/bin/sh -c {shlex.quote(script)}"
+        return f"{'sudo -n ' if self.sudo else ''}/bin/sh -c {shlex.quote(UMASK + script)}"
 
     async def require(self, words: str, problem: str, stdin: bytes = b"", hint: str = AGAIN) -> bytes:
         """Runs a script with /bin/sh as root: its standard output. UserError with the problem if it fails."""

@@ -20,6 +20,13 @@ CONNECT_TIMEOUT = 5.0
 KNOWN_HOSTS = Path("~/.ssh/known_hosts")
 
 
+class LoginRefused(UserError):
+    """The server answers, but runs no commands for this user."""
+
+    def __init__(self, server: Server, problem: str, hint: str) -> None:
+        super().__init__(server.name, problem, hint, exit_code=Exit.UNREACHABLE)
+
+
 class _Login(asyncssh.SSHClient):
     """How far a login has come."""
 
@@ -68,6 +75,8 @@ def login_options(access: Access) -> dict[str, object]:
         options |= {"client_keys": [access.deploy_key.encode()], "agent_path": None}
     elif access.key:
         options |= _key_options(access.key)
+    if access.port:
+        options["port"] = access.port
     if access.known_hosts:
         options["known_hosts"] = str(access.known_hosts)
     if not access.user_config:

@@ -11,7 +11,7 @@ from colonnade.components.haproxy.api import HaproxyOptions
 from colonnade.components.keepalived.api import MoverOptions
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.public_certificates.api import CertificateOptions, DnsTable
-from colonnade.model.site import Access, Role, Server, Site, VirtualAddress, is_ipv6
+from colonnade.model.site import SSH_PORT, Access, Role, Server, Site, VirtualAddress, is_ipv6
 from colonnade.spec.lab_buckets import backups_in_lab, uploads_in_lab
 from colonnade.spec.lab_network import LabNetwork, lab_host_numbers, lab_network
 
@@ -49,6 +49,8 @@ def to_lab(site: Site, state: Path, first: Site | None = None) -> Site:
             via=via,
             user_config=False,
             timeout=site.access.timeout,
+            # A machine is born with this port, and the lab logs in there.
+            sshd_ports=tuple(sorted({SSH_PORT, *site.access.sshd_ports})) if site.access.sshd_ports else (),
         ),
         options=tuple(_options_in_lab(options, network, operators, state) for options in site.options),
     )

@@ -267,4 +267,6 @@ def _servers(
 def _access(ssh: SshTable, folder: Path, servers: Iterable[Server]) -> Access:
     key, known_hosts = (resolve(path, folder) if path else None for path in (ssh.key, ssh.known_hosts))
     via = tuple(server for server in servers if ssh.via and server.has(Role(ssh.via)))
-    return Access(ssh.user, key, known_hosts, via, timeout=ssh.timeout)
+    ports = tuple(dict.fromkeys(ssh.port or ()))
+    login_port = ports[0] if ports else None
+    return Access(ssh.user, key, known_hosts, via, timeout=ssh.timeout, port=login_port, sshd_ports=ports)

@@ -61,9 +61,8 @@ def test_healthy_servers_have_none() -> None:
             "make `apt-get update` work there",
         ),
         (
-            {"ports": {2222: "ssh.service"}},
-            "error: a: SSH listens on port 2222, and the firewall will open port 22 alone; "
-            "add `Port 22` to /etc/ssh/sshd_config",
+            {"ports": {2222: "ssh.service"}, "ssh_port": 2222},
+            "error: a: you log in at port 2222, which the firewall would close; port = 2222 in [ssh]",
         ),
         (
             {"ports": {22: "ssh.service", 80: "apache2.service"}},

@@ -44,7 +44,7 @@ class Servers:
         self.blank, self.fleet = read(machines(self.design)), fleet_of(self.design)
         self.reset()
         patch = steps.monkeypatch.setattr
-        for name in CHECKS.split():
+        for name in (*CHECKS.split(), "require_ready_servers"):
             steps.note(apply_guards, name)
         steps.note(applying, "fetch_programs")
         steps.note(applying, "read_warnings", ())

@@ -95,7 +95,7 @@ class World:
         needs_reboot = any(event == ("upgrade with reboot", remote.server.name) for event in self.events)
         return {"reboot": "an update requires it" if needs_reboot else "", "units": self.units}
 
-    async def follow(self, remote: Remote, on_answer: Callable[[Any], None], _: Any, steps: list[Any]) -> None:
+    async def follow(self, remote: Remote, on_answer: Callable[[Any], None], _: Any, steps: list[Any], lease) -> None:
         for number, step in enumerate(steps):
             self.note(step["op"] + (" with reboot" if step.get("reboot") else ""), remote.server.name)
             for percent in range(100):

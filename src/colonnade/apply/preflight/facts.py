@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from colonnade.model.actual import Actual
 
@@ -32,6 +32,14 @@ class ServerFacts:
     """The address that this computer has for the server."""
     is_direct: bool
     """This computer reaches the server's address itself, not through another one."""
+    ssh_port: int = 0
+    """At which this computer has logged in, if it did over TCP."""
+    client_interface: str = ""
+    """Through which the server answers this computer."""
+    tunnels: Mapping[str, str] = field(default_factory=dict)
+    """Network interface: wireguard, vxlan or tun."""
+    vpn_ports: tuple[int, ...] = ()
+    """The UDP ports of those tunnels."""
 
     @property
     def ports(self) -> Mapping[int, str]:

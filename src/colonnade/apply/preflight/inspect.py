@@ -7,11 +7,14 @@ from collections.abc import Mapping
 from colonnade.apply.preflight.app_packages import app_package_errors
 from colonnade.apply.preflight.connections import connection_findings
 from colonnade.apply.preflight.read import read_facts, try_connections
+from colonnade.apply.preflight.refusals import closed_servers, server_refusals
 from colonnade.apply.preflight.server_findings import server_findings
+from colonnade.design.memory_budget import shortage
 from colonnade.errors import Exit, UserError
 from colonnade.model.actual import Actual
 from colonnade.model.design import Design
-from colonnade.model.finding import Finding
+from colonnade.model.finding import Finding, merge_servers
+from colonnade.model.plan import Plan
 from colonnade.remote.fleet import Fleet
 
 
@@ -25,6 +28,29 @@ async def inspect_servers(
     errors = await app_package_errors(design, fleet, actual, keep_lists=False)
     packages = [_of_packages(name, error) for name, error in errors.items()]
     return [*unread, *server_findings(design, facts), *packages, *connection_findings(design.layout, results)]
+
+
+async def review_servers(
+    design: Design, fleet: Fleet, actual: Mapping[str, Actual], plan: Plan, *, try_ports: bool
+) -> tuple[list[UserError], list[UserError]]:
+    """Returns why `apply` refuses the plan, and its warnings. With `try_ports`, new servers connect to each other.
+
+    Packages are not tried: their installation is the first step of an apply, and has the same error.
+    """
+    facts = await read_facts(design, fleet, actual, try_packages=False)
+    refusals = server_refusals(design.layout.site, plan, facts)
+    new = {name: server_facts for name, server_facts in facts.items() if server_facts.is_new}
+    results = await try_connections(design, fleet, new) if try_ports and not refusals else {}
+    refusals += closed_servers(facts, results)
+    findings = (*server_findings(design, facts), *connection_findings(design.layout, results))
+    # A plan has its own warning about memory.
+    reported = {shortage(design.layout, design.layout.site.by_name[name]) for name in new}
+    warnings = [finding for finding in findings if finding not in refusals and finding.problem not in reported]
+    return _as_errors(refusals, "; nothing was changed"), _as_errors(warnings)
+
+
+def _as_errors(findings: list[Finding], ending: str = "") -> list[UserError]:
+    return [UserError(finding.server, finding.problem + ending, finding.hint) for finding in merge_servers(findings)]
 
 
 def _of_packages(server: str, error: UserError) -> Finding:

@@ -12,6 +12,7 @@ from time import time
 from colonnade.apply.preflight.connections import connections_to_try, temporary_listeners
 from colonnade.apply.preflight.facts import Connection, Result, ServerFacts
 from colonnade.apply.preflight.packages import missing_packages
+from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from colonnade.model.design import Design
 from colonnade.observe.routes import has_route
@@ -19,21 +20,28 @@ from colonnade.onhost.steps.connect import connect, try_targets
 from colonnade.onhost.steps.listen import listen
 from colonnade.onhost.steps.preflight import Inspection, inspect_server
 from colonnade.remote.agent import ask, open_agent
-from colonnade.remote.connection import AgentProcess, Remote
+from colonnade.remote.connection import AGAIN, AgentProcess, Remote
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.login import unreachable
+from colonnade.remote.login_ends import LoginEnds, parse_login_ends
 
 
-async def read_facts(design: Design, fleet: Fleet, actual: Mapping[str, Actual]) -> dict[str, ServerFacts]:
+async def read_facts(
+    design: Design, fleet: Fleet, actual: Mapping[str, Actual], *, try_packages: bool = True
+) -> dict[str, ServerFacts]:
     """Of every server that was read."""
 
     async def read(remote: Remote) -> ServerFacts:
         name = remote.server.name
         asked_at = time()
         login = await remote.connection.run("echo $(date +%s.%N) $SSH_CLIENT")
-        at, client, *_ = (*str(login.stdout).strip().rpartition("\n")[2].split(), "")
-        clock = clock_offset(float(at), asked_at, time())
-        answer = await ask(remote, inspect_server, packages=missing_packages(design, actual, name))
-        return _facts(remote, actual[name], answer, clock, client)
+        at, _, client = str(login.stdout).strip().rpartition("\n")[2].partition(" ")
+        if not at:
+            raise unreachable(remote.server, "the connection was lost", AGAIN)
+        clock, ends = clock_offset(float(at), asked_at, time()), parse_login_ends(client)
+        packages = missing_packages(design, actual, name) if try_packages else []
+        answer = await ask(remote, inspect_server, packages=packages, client=ends.client)
+        return _facts(remote, actual[name], answer, clock, ends)
 
     return await fleet.run_or_raise(read, [name for name in design.servers if name in actual])
 
@@ -43,7 +51,7 @@ def clock_offset(at: float, asked_at: float, answered_at: float) -> float:
     return at - min(max(at, asked_at), answered_at)
 
 
-def _facts(remote: Remote, actual: Actual, answer: Inspection, clock: float, client: str) -> ServerFacts:
+def _facts(remote: Remote, actual: Actual, answer: Inspection, clock: float, ends: LoginEnds) -> ServerFacts:
     peer = remote.connection.get_extra_info("peername")
     return ServerFacts(
         actual=replace(actual, ports={int(port): (unit, process) for port, (unit, process) in answer["ports"].items()}),
@@ -54,7 +62,11 @@ def _facts(remote: Remote, actual: Actual, answer: Inspection, clock: float, cli
         networks={name: tuple(addresses) for name, addresses in answer["networks"].items()},
         services=frozenset(answer["services"]),
         packages=answer["packages"],
-        client=client,
+        client=ends.client,
+        ssh_port=ends.port,
+        client_interface=answer["client_interface"],
+        tunnels=answer["tunnels"],
+        vpn_ports=tuple(answer["vpn_ports"]),
         is_direct=bool(peer) and peer[0] == remote.server.address,
     )
 
@@ -68,7 +80,8 @@ async def try_connections(design: Design, fleet: Fleet, facts: Mapping[str, Serv
         async def start_listener(remote: Remote) -> AgentProcess:
             listeners = temporary_listeners(remote.server, facts[remote.server.name], chosen)
             process = await stack.enter_async_context(open_agent(remote, listen, listeners=listeners))
-            await process.line()
+            if not await process.line():
+                raise UserError(remote.server.name, "an earlier apply is still running here", AGAIN)
             return process
 
         listeners = await fleet.run_or_raise(

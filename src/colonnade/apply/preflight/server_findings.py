@@ -4,13 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from ipaddress import IPv4Interface, IPv6Interface, ip_address, ip_interface, ip_network
+from ipaddress import IPv4Interface, IPv6Interface, ip_address, ip_interface
 
 from colonnade.apply.debian_versions import DEBIAN, version_problem
 from colonnade.apply.preconditions import used_ports
 from colonnade.apply.preflight.facts import ServerFacts
+from colonnade.apply.preflight.lockouts import lockout_findings
 from colonnade.apply.preflight.packages import package_findings
 from colonnade.components.keepalived.api import MoverOptions
+from colonnade.components.nftables.api import NftablesOptions
 from colonnade.design.memory_budget import shortage
 from colonnade.model.design import Design
 from colonnade.model.finding import Finding
@@ -24,7 +26,6 @@ SPACE = 2_000_000_000
 """Bytes: 1 GB of packages, as much again while they are installed."""
 SECONDS = 2.0
 """etcd complains of clocks that are further apart than 1 s; the other one is for this computer's own error."""
-SSH = 22
 FIREWALLS = {"ufw.service": "ufw disable", "firewalld.service": "systemctl disable --now firewalld"}
 Interface = IPv4Interface | IPv6Interface
 
@@ -38,12 +39,12 @@ def server_findings(design: Design, facts: Mapping[str, ServerFacts]) -> Iterato
         yield from package_findings(design.layout, server, server_facts)
         yield from _clock(server, server_facts, facts)
         yield from address_findings(design.layout.site, server, server_facts)
-        yield from _login(design, server, server_facts)
+        yield from lockout_findings(design.layout.site, server, server_facts)
         yield from _taken_ports(design, server, server_facts)
         if server_facts.is_new:
             yield from _size(layout, server, server_facts)
             yield from _others(design, server, server_facts)
-    yield from _twice(facts)
+    yield from same_machines(facts)
 
 
 def _system(server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
@@ -68,21 +69,6 @@ def _clock(server: Server, server_facts: ServerFacts, facts: Mapping[str, Server
     )
 
 
-def _login(design: Design, server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
-    """After the first apply the firewall lets in the operators alone, and on port 22."""
-    site = design.layout.site
-    networks = [ip_network(network) for network in site.operators]
-    # To the others one logs in from a load balancer, and the firewall allows that.
-    client = server_facts.client if site.access.is_direct(server) else None
-    if client and not any(ip_address(client) in network for network in networks):
-        hint = f'add "{client}" to allow, or you are locked out after the next apply'
-        yield Finding("error", server.name, f"you log in from {client}, which [ssh] allow does not have", hint)
-    ssh = sorted(port for port, holder in server_facts.ports.items() if holder in ("ssh.service", "sshd"))
-    if ssh and SSH not in ssh:
-        text = f"SSH listens on port {ssh[0]}, and the firewall will open port {SSH} alone"
-        yield Finding("error", server.name, text, f"add `Port {SSH}` to /etc/ssh/sshd_config")
-
-
 def _size(layout: Layout, server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
     # A `memory` in the spec is not the machine's fault, and `plan` reports it.
     if server.memory is None and (text := shortage(layout, server)):
@@ -100,8 +86,9 @@ def _taken_ports(design: Design, server: Server, server_facts: ServerFacts) -> I
 def _others(design: Design, server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
     """Who else uses the machine."""
     ours = {listener.port for listener in design.layout.listeners_on[server.name]}
+    vpn = design.layout.site.option(NftablesOptions).vpn
     for port, holder in server_facts.ports.items():
-        if port not in ours and not holder.startswith(("systemd-", "ssh")):
+        if port not in ours and f"{port}/tcp" not in vpn and not holder.startswith(("systemd-", "ssh")):
             text = f"{holder} serves others on port {port}, which the firewall will close"
             yield Finding("warning", server.name, text, "move it elsewhere if it is still needed")
     for unit in sorted(server_facts.services & FIREWALLS.keys()):
@@ -109,7 +96,7 @@ def _others(design: Design, server: Server, server_facts: ServerFacts) -> Iterat
         yield Finding("warning", server.name, text, f"remove them: {FIREWALLS[unit]}")
 
 
-def _twice(facts: Mapping[str, ServerFacts]) -> Iterator[Finding]:
+def same_machines(facts: Mapping[str, ServerFacts]) -> Iterator[Finding]:
     owners: dict[str, str] = {}
     for name, server_facts in facts.items():
         if (owner := owners.setdefault(server_facts.boot, name)) != name:

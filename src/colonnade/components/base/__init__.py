@@ -44,7 +44,9 @@ WEEK = 7
 
 
 def listen(site: Site, server: Server) -> Iterable[Offer]:
-    yield Listener("base", "ssh", server.name, 22, allow=(OPERATORS, Role.LB) if site.access.via else (OPERATORS,))
+    allow = (OPERATORS, Role.LB) if site.access.via else (OPERATORS,)
+    for port in site.access.open_ports:
+        yield Listener("base", "ssh", server.name, port, allow=allow)
 
 
 def hosts(layout: Layout, server: Server) -> str:

@@ -1,6 +1,6 @@
 """What other code may import of this component."""
 
-from colonnade.components.base import UNDRAIN, journal_bytes
+from colonnade.components.base import SSHD, UNDRAIN, journal_bytes
 from colonnade.components.base.leases import (
     drain_script,
     drained_by_operator,
@@ -13,6 +13,7 @@ from colonnade.components.base.operators import KEY_FILES
 
 __all__ = [
     "KEY_FILES",
+    "SSHD",
     "UNDRAIN",
     "drain_script",
     "drained_by_operator",

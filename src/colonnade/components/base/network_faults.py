@@ -16,13 +16,14 @@ LOCAL = {"input": "iif lo accept", "output": "oif lo accept"}
 NEIGHBOURS = "icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept"
 # Shell: the names of the server's network cards, with commas between them.
 CARDS = """ip -br link | awk '$1 != "lo" { sub("@.*", "", $1); print $1 }' | paste -sd ,"""
-SSH = {"input": ("saddr", "tcp dport 22"), "output": ("daddr", "tcp sport 22")}
+SSH = {"input": ("saddr", "tcp dport"), "output": ("daddr", "tcp sport")}
 
 
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:
     # Where the operator comes through a load balancer, SSH from there passes each of these rules.
     jumps = addresses(layout.site.access.via)
     operators = (*layout.site.operators, *jumps)
+    ports = layout.site.access.open_ports
     peers = addresses(peer for peer in layout.site.servers if peer != server)
     yield _isolation(server)
     # Balancers that do not hear each other all hold the virtual addresses: more than one server's part.
@@ -30,27 +31,28 @@ def faults(layout: Layout, server: Server) -> Iterable[Fault]:
         server,
         "cut-peers",
         "no packet from or to the site's other servers",
-        _chains("cut_peers", {hook: _dropped(hook, peers, jumps) for hook in LOCAL}),
+        _chains("cut_peers", {hook: _dropped(hook, peers, jumps, ports) for hook in LOCAL}),
         safe=not server.has(Role.LB),
     )
     databases = addresses(database for database in layout.with_role(Role.DB) if database != server)
     if server.has(Role.DB) and databases:
         # The others still reach it: the split in which two primaries could be asked at once.
-        rules = _chains("cut_databases", {hook: _dropped(hook, databases, jumps) for hook in LOCAL})
+        rules = _chains("cut_databases", {hook: _dropped(hook, databases, jumps, ports) for hook in LOCAL})
         yield _fault(server, "cut-databases", "no packet from or to the other database servers", rules)
     elif server.has(Role.APP) and databases:
-        rules = _chains("cut_from_databases", {hook: _dropped(hook, databases, jumps) for hook in LOCAL})
+        rules = _chains("cut_from_databases", {hook: _dropped(hook, databases, jumps, ports) for hook in LOCAL})
         text = "no packet from or to the database servers"
         yield _fault(server, "cut-from-databases", text, rules, safe=len(layout.with_role(Role.APP)) > 1)
-    yield _lossy(server, operators)
+    yield _lossy(server, operators, ports)
     for hook, direction in (("input", "in"), ("output", "out")):
         text = f"no packet {direction}, but for the operators' SSH"
-        yield _fault(server, f"cut-{direction}", text, _chains(f"cut_{direction}", {hook: _one_way(hook, operators)}))
+        rules = _chains(f"cut_{direction}", {hook: _one_way(hook, operators, ports)})
+        yield _fault(server, f"cut-{direction}", text, rules)
 
 
-def _lossy(server: Server, operators: tuple[str, ...]) -> Fault:
+def _lossy(server: Server, operators: tuple[str, ...], ports: tuple[int, ...]) -> Fault:
     """As with a bad cable or a switch that is too busy."""
-    dropped = {hook: [*_one_way(hook, operators)[:-1], "numgen random mod 3 0 drop"] for hook in LOCAL}
+    dropped = {hook: [*_one_way(hook, operators, ports)[:-1], "numgen random mod 3 0 drop"] for hook in LOCAL}
     return _fault(server, "lose-packets", "every third packet is lost, in and out", _chains("lose_packets", dropped))
 
 
@@ -99,13 +101,17 @@ def _vanished(family: str, table: str) -> str:
     return f"table {family} {table}; delete table {family} {table}"
 
 
-def _dropped(hook: str, others: tuple[str, ...], jumps: tuple[str, ...]) -> list[str]:
-    return [*_with(hook, jumps, SSH[hook][1], "accept"), *_with(hook, others, "", "drop")]
+def _dropped(hook: str, others: tuple[str, ...], jumps: tuple[str, ...], ports: tuple[int, ...]) -> list[str]:
+    return [*_accept_ssh(hook, jumps, ports), *_with(hook, others, "", "drop")]
 
 
-def _one_way(hook: str, operators: tuple[str, ...]) -> list[str]:
-    _, port = SSH[hook]
-    return [LOCAL[hook], NEIGHBOURS, *_with(hook, operators, port, "accept"), "drop"]
+def _one_way(hook: str, operators: tuple[str, ...], ports: tuple[int, ...]) -> list[str]:
+    return [LOCAL[hook], NEIGHBOURS, *_accept_ssh(hook, operators, ports), "drop"]
+
+
+def _accept_ssh(hook: str, clients: tuple[str, ...], ports: tuple[int, ...]) -> list[str]:
+    _, match = SSH[hook]
+    return [rule for port in ports for rule in _with(hook, clients, f"{match} {port}", "accept")]
 
 
 def _with(hook: str, others: tuple[str, ...], match: str, verdict: str) -> list[str]:

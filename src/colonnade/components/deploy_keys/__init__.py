@@ -45,7 +45,8 @@ def authorized_keys(layout: Layout, server: Server, app: App) -> str:
     access, options = layout.site.access, ["restrict", f'command="{LOGIN} {app.name}"']
     private = [other for other in layout.site.servers if not access.is_direct(other)]
     if private and server in access.via:
-        options += ["port-forwarding", *(f'permitopen="{host_port(other.address, 22)}"' for other in private)]
+        targets = [host_port(other.address, port) for other in private for port in access.open_ports]
+        options += ["port-forwarding", *(f'permitopen="{target}"' for target in targets)]
     return f"# {MANAGED}\n" + "".join(f"{','.join(options)} {key}\n" for key in app.deploy_keys)
 
 

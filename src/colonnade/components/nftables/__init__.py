@@ -100,6 +100,8 @@ def ruleset(
         outside=outside,
         virtual=by_family(tuple(vip.address for vip in layout.site.vips)) if Role.LB in roles else [],
         egress=[rule.split("/") for rule in options.egress],
+        vpn=[rule.split("/") for rule in options.vpn],
+        ssh_ports=layout.site.access.open_ports,
         limits=[(limit, ports, by_family(limit.trusted)) for limit, ports in limits(listeners)],
         metadata=by_family(METADATA),
         opened_metadata=opened_metadata(options.hosts),

@@ -1,4 +1,4 @@
-"""`[firewall]`: The rules for what servers and apps may reach outside the site."""
+"""`[firewall]`: The rules for what servers and apps may reach outside the site, and for a VPN."""
 
 from __future__ import annotations
 
@@ -20,6 +20,12 @@ class NftablesOptions(Table):
         default=(),
         description="The ports outside the site to which servers may connect, such as `587/tcp`. DNS, NTP, HTTP and "
         "HTTPS are always allowed.",
+    )
+    vpn: tuple[PortRule, ...] = Field(
+        default=(),
+        examples=[["51820/udp"]],
+        description="The ports of a VPN that runs on the servers, such as `51820/udp` for WireGuard. These ports are "
+        "open from and to all addresses. Inside the tunnel, all other rules apply.",
     )
     nat: bool = Field(
         default=False,

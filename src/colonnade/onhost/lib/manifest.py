@@ -11,6 +11,8 @@ from colonnade.onhost.lib.files import write_atomically
 
 STATE = "/var/lib/colonnade"
 MANIFEST = STATE + "/manifest.json"
+UNCONFIRMED = "unconfirmed"
+"""The key under which the manifest has what a change of the firewall or of sshd replaced, until a login confirms it."""
 
 
 def load_manifest() -> Document:

@@ -11,20 +11,21 @@ import shutil
 import subprocess
 import time
 from collections.abc import Iterator, Mapping
+from contextlib import nullcontext
 from typing import assert_never
 
 from colonnade.onhost.lib.answers import Document, Failed
 from colonnade.onhost.lib.commands import require, run
 from colonnade.onhost.lib.files import LOCK, exclusive, write_atomically
-from colonnade.onhost.lib.hashes import describe
 from colonnade.onhost.lib.manifest import load_manifest, save_manifest
 from colonnade.onhost.steps import plan_steps as plan
+from colonnade.onhost.steps.access_lease import AccessLease, undone_unless_confirmed
 from colonnade.onhost.steps.app_packages import install_app_packages
 from colonnade.onhost.steps.older_apps import adopt_app
 from colonnade.onhost.steps.packages import install_packages, lift_policy, require_reboot, upgrade_packages
 from colonnade.onhost.steps.pausing import stop_app
 from colonnade.onhost.steps.release_state import one_at_a_time
-from colonnade.onhost.steps.replace_files import check_file, discard, give, replace_files
+from colonnade.onhost.steps.replace_files import check_file, discard, give, read_file, replace_files
 from colonnade.onhost.steps.units import DAEMON_RELOAD, NotReady, Systemd, restart_unit, start_unit, stop_unit
 from colonnade.onhost.steps.waiting import watched
 
@@ -34,8 +35,8 @@ HOSTS = ("/etc/hosts", "/etc/cloud/templates/hosts.debian.tmpl")
 WITH_SECRETS = ("/etc/colonnade", "/srv/colonnade", "/var/lib/colonnade-certificates", "/var/lib/colonnade-domains")
 
 
-def carry_out(steps: plan.Steps) -> Iterator[plan.Answer]:
-    """Runs the steps in order, and yields the result of each."""
+def carry_out(steps: plan.Steps, lease: AccessLease | None = None) -> Iterator[plan.Answer]:
+    """Runs the steps in order, and yields the result of each. Steps that could end all logins come with a lease."""
     try:
         # An earlier run whose operator vanished may still be at its last step.
         lock = exclusive(LOCK, 30)
@@ -46,7 +47,10 @@ def carry_out(steps: plan.Steps) -> Iterator[plan.Answer]:
         lift_policy()
         systemd = Systemd()
         try:
-            yield from _run_steps(steps, load_manifest(), systemd)
+            with undone_unless_confirmed(lease) if lease else nullcontext():
+                yield from _run_steps(steps, load_manifest(), systemd)
+        except Failed as failed:
+            yield {"step": 0, "ok": False, "problem": failed.problem, "detail": failed.detail}
         finally:
             systemd.end()
 
@@ -122,16 +126,6 @@ def _run_step(step: plan.ServerStep, manifest: Document) -> None:
 
 def _reverts(step: plan.ServerStep) -> list[str]:
     return step.get("reverts", []) if step["op"] == "unit" and step["action"] != "stop" else []
-
-
-def read_file(path: str) -> plan.NewFile | None:
-    """Returns the file in the form that `replace_files` takes, or None if there is no such file."""
-    if not (description := describe(path)):
-        return None
-    _, owner, group, mode = description
-    with open(path) as file:
-        text = file.read()
-    return {"path": path, "content": text, "owner": owner, "group": group, "mode": mode, "check": None, "secret": True}
 
 
 def revert(step: plan.ServerStep, former: Mapping[str, plan.NewFile | None]) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import subprocess
 import tempfile
 from collections.abc import Iterator, Sequence
@@ -10,10 +11,11 @@ from contextlib import contextmanager
 from typing import TypedDict
 
 from colonnade.onhost.lib.commands import run
-from colonnade.onhost.lib.files import free_bytes
+from colonnade.onhost.lib.files import free_bytes, text_or_empty
 from colonnade.onhost.steps.read import listening, release
 
 DATA = "/var/lib"
+VPN_PROGRAMS = re.compile("openvpn|tailscale|wireguard|zerotier|nebula|netbird|tinc")
 
 
 class Inspection(TypedDict):
@@ -25,9 +27,13 @@ class Inspection(TypedDict):
     services: list[str]
     packages: str
     """What apt says against installing the packages."""
+    tunnels: dict[str, str]
+    client_interface: str
+    vpn_ports: list[int]
 
 
-def inspect_server(packages: Sequence[str]) -> Inspection:
+def inspect_server(packages: Sequence[str], client: str = "") -> Inspection:
+    """Returns the facts of `ServerFacts` in apply/preflight/facts.py. `client` is the operator's address."""
     return {
         "system": release("PRETTY_NAME"),
         "boot": boot(),
@@ -36,7 +42,30 @@ def inspect_server(packages: Sequence[str]) -> Inspection:
         "ports": listening(),
         "services": active_services(),
         "packages": package_error(packages),
+        "tunnels": tunnels(),
+        "client_interface": interface_to(client) if client else "",
+        "vpn_ports": vpn_ports(),
     }
+
+
+def tunnels() -> dict[str, str]:
+    """Returns the kind of each network interface that is a tunnel."""
+    links = run(["ip", "-o", "-details", "link"]).stdout
+    return dict(re.findall(r"(?m)^\d+: ([^:@]+).*?\\ +(wireguard|vxlan|tun) ", links))
+
+
+def interface_to(address: str) -> str:
+    route = re.search(r" dev (\S+)", run(["ip", "route", "get", address]).stdout)
+    return route[1] if route else ""
+
+
+def vpn_ports() -> list[int]:
+    """Returns the UDP ports of VPN programs, and those of the kernel's tunnels, which have no process."""
+    ports = set()
+    for line in run(["ss", "-Hlunp"]).stdout.splitlines():
+        if line.startswith("UNCONN") and ("pid=" not in line or VPN_PROGRAMS.search(line)):
+            ports.add(int(line.split()[3].rpartition(":")[2]))
+    return sorted(ports)
 
 
 def boot() -> str:
@@ -57,7 +86,10 @@ def networks() -> dict[str, list[str]]:
 
 def active_services() -> list[str]:
     done = run(["systemctl", "list-units", "--type=service", "--state=active", "--plain", "--no-legend"])
-    return [line.split()[0] for line in done.stdout.splitlines() if line.strip()]
+    units = [line.split()[0] for line in done.stdout.splitlines() if line.strip()]
+    # Its unit stays active after `ufw disable`.
+    is_ufw_off = "ENABLED=no" in text_or_empty("/etc/ufw/ufw.conf").splitlines()
+    return [unit for unit in units if not (unit == "ufw.service" and is_ufw_off)]
 
 
 @contextmanager

@@ -15,7 +15,7 @@ from colonnade.onhost.lib.answers import Document
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import text_or_empty
 from colonnade.onhost.lib.hashes import describe
-from colonnade.onhost.lib.manifest import load_manifest
+from colonnade.onhost.lib.manifest import UNCONFIRMED, load_manifest
 from colonnade.onhost.lib.systemd import unit_states
 from colonnade.onhost.steps.app_survey import LiveApp, live_apps
 from colonnade.onhost.steps.older_apps import older_apps
@@ -81,7 +81,7 @@ def read_server(address: str, public: Sequence[str], markers: Sequence[str] = ()
         "apps": live_apps(),
         "markers": [path for path in markers if os.path.exists(path)],
         "manifest": manifest,
-        "files": {path: describe(path) for path in manifest["files"]},
+        "files": lasting_files(manifest),
         "directories": {path: describe(path) for path in manifest["directories"]},
         "units": units(sorted(manifest["units"])),
         "packages": packages,
@@ -90,6 +90,14 @@ def read_server(address: str, public: Sequence[str], markers: Sequence[str] = ()
         # Who holds which port matters only before the first apply.
         "ports": {} if manifest["units"] else listening(),
     }
+
+
+def lasting_files(manifest: Document) -> dict[str, list[str] | None]:
+    """Describes the manifest's files. A change that is about to undo itself does not count."""
+    files = {path: describe(path) for path in manifest["files"]}
+    if former := manifest.get(UNCONFIRMED):
+        files[former["path"]] = former["description"]
+    return files
 
 
 def releases() -> dict[str, str]:

@@ -9,6 +9,7 @@ import shutil
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import shell
 from colonnade.onhost.lib.files import NEW, flush
+from colonnade.onhost.lib.hashes import describe
 from colonnade.onhost.steps.plan_steps import NewFile, Ownership
 
 # A check that is cut off reads as a refusal, and on starved servers 30 s were found short: as long as a task has.
@@ -39,6 +40,16 @@ def replace_files(files: list[NewFile]) -> None:
         raise
     finally:
         discard([staged(file) for file in files] + [old for old in saved.values() if old])
+
+
+def read_file(path: str) -> NewFile | None:
+    """Returns the file in the form that `replace_files` takes, or None if there is no such file."""
+    if not (description := describe(path)):
+        return None
+    _, owner, group, mode = description
+    with open(path) as file:
+        text = file.read()
+    return {"path": path, "content": text, "owner": owner, "group": group, "mode": mode, "check": None, "secret": True}
 
 
 def staged(file: NewFile) -> str:

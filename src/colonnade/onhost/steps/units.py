@@ -14,6 +14,7 @@ from colonnade.onhost.lib.systemd import unit_states
 from colonnade.onhost.steps.plan_steps import UNIT_FILES, Readiness, StartUnit, Steps, StopUnit
 from colonnade.onhost.steps.waiting import operator_is_gone
 
+SSHD = "ssh.service"
 DAEMON_RELOAD = ["systemctl", "daemon-reload"]
 # Debian's units need no init script brought in line with them, which takes perl and two more reloads of systemd.
 SKIP_INIT_SCRIPTS = {"SYSTEMCTL_SKIP_SYSV": "1"}
@@ -104,11 +105,20 @@ def _ask_systemd(step: Readiness, action: str) -> None:
         with suppress(NotReady):
             await_ready(step)
     run(["systemctl", "reset-failed", name])
-    words = ["systemctl", "reload-or-restart" if action == "reload" else action]
+    words = ["systemctl", reload_verb(name) if action == "reload" else action]
     # A unit with a readiness of its own may wait for other servers: asking is enough, then it is watched.
     done = run([*words, *(["--no-block"] if step["ready"] else []), name])
     if done.returncode:
         raise Failed(f"{name} could not {action}", done.stdout + journal(name))
+
+
+def reload_verb(name: str) -> str:
+    """Returns the verb of systemctl with which a unit reads its files again."""
+    if name != SSHD or run(["systemctl", "-q", "is-active", "ssh.socket"]).returncode:
+        return "reload-or-restart"
+    # sshd dies of a reload if ssh.socket holds its port. A restart keeps the sessions too, but checks nothing first.
+    require(["/usr/sbin/sshd", "-t"])
+    return "restart"
 
 
 def stop_unit(step: StopUnit, manifest: Document) -> None:

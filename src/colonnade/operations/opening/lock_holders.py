@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import json
 from collections.abc import Collection, Iterable, Mapping
 from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, field
@@ -12,7 +11,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Role, Server, Site
 from colonnade.onhost.steps.lock import Holder, hold_lock
-from colonnade.remote.agent import COMMAND, agent_error, opening, request_line
+from colonnade.remote.agent import COMMAND, agent_error, opening, parse_answer, request_line
 from colonnade.remote.channels import Process
 from colonnade.remote.connection import AGAIN, LOST, Remote
 from colonnade.remote.fleet import Fleet
@@ -122,7 +121,7 @@ class LockHolders:
         agent.stdin.write(request_line(remote, hold_lock, self.who, wait))
         if not (line := await agent.stdout.readline()):
             raise agent_error(remote, "lock", await agent.stderr.read())
-        answer: Holder = json.loads(line)
+        answer: Holder = parse_answer(remote, line)
         if answer["held"]:
             end = self._ends[remote.server.name] = asyncio.create_task(_await_end(agent))
             self.stack.callback(end.cancel)

@@ -125,7 +125,7 @@ def split_port(host: str) -> tuple[str, str]:
 
 
 def port_notes(port: str) -> list[str]:
-    """Returns a note for another SSH port than 22, which is the only one that the site's firewall opens."""
+    """Returns a note for another SSH port than 22."""
     if not port.isdecimal() or int(port) == 22:
         return []
-    return [f"the list has the SSH port {port}, and the site uses only 22: add `Port 22` to /etc/ssh/sshd_config"]
+    return [f"the list has the SSH port {port}: add `port = {port}` to [ssh] in the spec"]

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Literal
+from typing import Annotated, Any, Literal
 
-from pydantic import Field
+from pydantic import BeforeValidator, Field
 
 from colonnade.components.shared.spec_table import Table
 from colonnade.model.networks import Network
@@ -17,10 +17,26 @@ from colonnade.spec.tables.servers import ServersTable
 from colonnade.spec.tables.values import APP_NAME, HOSTNAME, LOGIN, NAME, OPERATOR, Addresses, Line
 
 
+def port_or_ports(value: Any) -> Any:
+    return tuple(value) if isinstance(value, list | tuple) else (value,)
+
+
+Port = Annotated[int, Field(ge=1, le=65535, strict=True)]
+Ports = Annotated[
+    tuple[Port, ...], Field(min_length=1), BeforeValidator(port_or_ports, json_schema_input_type=Port | list[Port])
+]
+
+
 class SshTable(Table):
     """How the operator logs in; what is not set is left to ssh_config and the agent."""
 
     user: str = Field(default="root", pattern=LOGIN, description="The user as whom colonnade logs in to the servers.")
+    port: Ports | None = Field(
+        default=None,
+        examples=[2222, [22, 2222]],
+        description="The port on which sshd listens, and which the firewall opens. Of a list, colonnade logs in at the "
+        "first port: to move sshd, apply `[22, 2222]` and then `2222`. Without the key, the firewall opens port 22.",
+    )
     key: Line | None = Field(default=None, description="The file with your private SSH key, relative to the spec.")
     known_hosts: Line | None = Field(
         default=None, description="The file with the servers' host keys, relative to the spec."

@@ -53,6 +53,8 @@ bootstrap:
   - encoding: UTF8
   - locale: C.UTF-8
   - data-checksums
+  - set: timezone=Etc/UTC
+  - set: log_timezone=Etc/UTC
 postgresql:
   listen: 10.0.0.42,127.0.0.1:5432
   connect_address: 10.0.0.42:5432
