@@ -38,6 +38,7 @@ from colonnade.spec.operators import build_operators, operator_problems
 from colonnade.spec.paths import resolve
 from colonnade.spec.placement import place_roles
 from colonnade.spec.servers import ServerEntries
+from colonnade.spec.state_owner import require_own_state
 from colonnade.spec.tables.model import sections
 from colonnade.spec.tables.site import SpecTable, SshTable
 from colonnade.spec.toml.document import Document
@@ -153,6 +154,7 @@ def _load_alone(
     except OSError as error:
         raise UserError(path.name, f"cannot look at {error.filename}: {error.strerror}", "correct that path") from None
     state = path.parent / ".colonnade" / (environment or PRODUCTION)
+    require_own_state(state, is_lab=is_lab(path, environment))
     if is_lab(path, environment):
         site = to_lab(site, first.state, first.site) if first else to_lab(site, state)
     else:
