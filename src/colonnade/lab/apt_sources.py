@@ -65,7 +65,7 @@ def default_sources() -> list[Source]:
     """Returns the sources that mmdebstrap takes when it is given none. It ends at its first hook, before a download."""
     hook = '--setup-hook=cat "$1/etc/apt/sources.list"; false'
     done = host.attempt("mmdebstrap", "--variant=custom", hook, "stable", "/dev/null")
-    sources = list(parse_list(done.stdout))
+    sources = list(parse_list(done.stdout + done.stderr))
     if not sources:
         problem = "neither apt nor mmdebstrap names a Debian mirror"
         raise UserError("lab", problem, host.USE_A_VM, detail=done.stderr)
