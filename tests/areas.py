@@ -328,6 +328,10 @@ AREAS = {
         _in("lab/trial", "facts rounds on_host image"),
         "trial cli/trial cli/output/trial onhost/steps/trace_unit onhost/steps/trial_server lab/image",
     ),
+    "sudo": Area(
+        "lab/other_computer",
+        "lab/sudo lab/root_process lab/requirements lab/forwarding lab/apt_sources spec/state_owner trial/machine",
+    ),
     "tutorial": Area(_in("lab", "tutorial")),
     **{f"upgrade-{commit[:7]}": replace(UPGRADE, case=commit[:7]) for commit in RELEASES},
     "uploads": Area(
