@@ -4,11 +4,13 @@ import subprocess
 
 import pytest
 
+from tests.golden import running_server
 from tests.lua.proxy import write_files
 from tests.sites import ROOT
 
 pytestmark = pytest.mark.lab
 READS = "consistent"
+SITE = running_server.SITE + 'apps.shop = { path = ".", wsgi = "shop:app", prefix = "/shop", limit_requests = true }'
 
 
 def test_luacheck_finds_nothing(design, tmp_path):

@@ -1,12 +1,10 @@
 """share-rule.lua alone, with its real limits and a simulated clock. HAProxy only lends its Lua."""
 
-import subprocess
-
 import pytest
 
 from colonnade.components.local_proxy.scripts import SHARES_LUA
 from colonnade.components.shared.rendering import render
-from tests.lua.proxy import haproxy_of
+from tests.lua.proxy import printed_by_lua
 
 pytestmark = pytest.mark.lab
 
@@ -34,15 +32,7 @@ DOWN = ["75", "56", "42", "32", "24", "18", "14"]
 
 @pytest.fixture
 def printed(root, tmp_path):
-    def run(script):
-        lua, config = tmp_path / "test.lua", tmp_path / "haproxy.cfg"
-        lua.write_text(render("local_proxy", SHARES_LUA[0]) + SIMULATION + script)
-        config.write_text(f"global\n lua-load {lua}\nfrontend unused\n bind unix@/unused\n timeout client 1s\n")
-        done = subprocess.run([*haproxy_of(root), "-c", "-f", config], text=True, capture_output=True)
-        assert done.returncode == 0, done.stderr
-        return done.stdout.split()
-
-    return run
+    return lambda script: printed_by_lua(root, tmp_path, render("local_proxy", SHARES_LUA[0]) + SIMULATION + script)
 
 
 @pytest.mark.parametrize(

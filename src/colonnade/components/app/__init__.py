@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from colonnade.components.app import background, job_metrics, migration_guard
 from colonnade.components.app.alerts import alerts
-from colonnade.components.app.app_servers import FORWARDED, RUN_GRANIAN, RUN_GUNICORN, RUN_UVICORN
+from colonnade.components.app.app_servers import RUN_GRANIAN, RUN_GUNICORN, RUN_UVICORN, WRAPPERS
 from colonnade.components.app.ending import PROGRAM
 from colonnade.components.app.probes import probes
 from colonnade.components.app.recommended_keys import diagnostics
@@ -73,10 +73,11 @@ def _common_resources(layout: Layout) -> Iterable[Resource]:
     yield File(SERVICES, render("app", SERVICES))
     yield from python_program(PROGRAM, "app.end_workers")
     yield from python_program(STOP_PROGRAM, "app.stop_program")
+    for module in WRAPPERS:
+        yield File(f"{APPLIED}/{module}.py", single_file(f"app.{module}"))
     yield File(RUN_UVICORN, single_file("app.run_uvicorn"), mode=0o755)
     yield File(RUN_GUNICORN, single_file("app.run_gunicorn"), mode=0o755)
     yield File(RUN_GRANIAN, single_file("app.run_granian"), mode=0o755)
-    yield File(FORWARDED, single_file("app.colonnade_forwarded"))
     if any(app.port for app in layout.site.apps):
         yield from python_program(TRANSLATE_PORT, "app.translate_port")
 

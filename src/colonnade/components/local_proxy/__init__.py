@@ -17,7 +17,14 @@ from colonnade.components.local_proxy.paths import (
     SOCKET,
 )
 from colonnade.components.local_proxy.private_apps import private_sections, web_server_drains
-from colonnade.components.local_proxy.scripts import QUEUE_SECONDS, has_own_replica, has_shares, lua_scripts, positions
+from colonnade.components.local_proxy.scripts import (
+    QUEUE_SECONDS,
+    has_own_replica,
+    has_shares,
+    lua_scripts,
+    marking_apps,
+    positions,
+)
 from colonnade.components.local_proxy.session_logins import session_logins
 from colonnade.components.local_proxy.subsets import subset, subset_of
 from colonnade.components.local_proxy.worker_members import worker_members, worker_rows
@@ -138,6 +145,7 @@ def config(
         caches=layout.with_role(Role.CACHE) if app_role else (),
         cached=[(app, layout.vault.password(purpose(app, HEALTH))) for app in site.apps],
         apps=[(app, worker_rows(layout, app)) for app in site.apps] if web_role else (),
+        marking_apps=marking_apps(site),
         tls_variants=layout.tls_variants,
         used=subset(site, number),
         mounts=apps_with_uploads(site) if app_role else (),

@@ -8,6 +8,7 @@ from functools import lru_cache
 from colonnade.components.local_proxy.paths import CANCEL_SOCKETS, PATRONI_SOCKET, POSITION_SOCKETS, ROOT, SOCKET
 from colonnade.components.local_proxy.session_logins import SessionLogin, session_logins
 from colonnade.components.pgbouncer.api import ENDPOINTS_USER, RECONNECT_SOCKET
+from colonnade.components.shared.concurrency import request_slots
 from colonnade.components.shared.postgres.options import confirming_servers
 from colonnade.components.shared.postgres.paths import SOCKET as POSTGRES_SOCKET
 from colonnade.components.shared.rendering import render
@@ -21,6 +22,9 @@ BARRIER_LUA = f"{ROOT}/barrier.lua"
 OWN_REPLICA_LUA = f"{ROOT}/own-replica.lua"
 SHARES_LUA = (f"{ROOT}/share-rule.lua", f"{ROOT}/shares.lua")
 PAGE_VERSIONS_LUA = f"{ROOT}/page-versions.lua"
+FAILED_ANSWERS_LUA = f"{ROOT}/failed-answers.lua"
+ADMISSION_RULES_LUA = (f"{ROOT}/pages.lua", f"{ROOT}/slot-rule.lua", f"{ROOT}/queue-rule.lua")
+ADMISSION_LUA = f"{ROOT}/admission.lua"
 # Seconds that a new connection waits for a server. For a primary: above Patroni's worst case of 26 (ttl 20, its floor),
 # below PgBouncer's own limit of 60.
 QUEUE_SECONDS = {"primary": 55, "cache": 15}
@@ -47,6 +51,11 @@ def has_shares(site: Site) -> bool:
     return len(servers) > 1 and any(server.has(Role.DB) for server in servers)
 
 
+def marking_apps(site: Site) -> list[str]:
+    """Return the names of the apps whose workers cannot break an answer that fails halfway, and mark it instead."""
+    return [app.name for app in site.apps if app.wsgi and app.server == "granian"]
+
+
 def positions(layout: Layout) -> tuple[Listener, ...]:
     """Return where the read barrier asks the database servers. A site without the barrier has no such listeners."""
     return layout.listeners_of("positions", "position")
@@ -64,6 +73,8 @@ def lua_scripts(layout: Layout, server: Server) -> Iterable[File]:
         yield from _share_scripts()
     if server.has(Role.WEB) and (apps := [app.name for app in layout.site.apps if app.page_cache]):
         yield File(PAGE_VERSIONS_LUA, render("local_proxy", PAGE_VERSIONS_LUA, apps=apps))
+    if server.has(Role.WEB):
+        yield from _request_scripts(layout)
     yield _login_script(session_logins(layout) if server.has(Role.APP) else ())
 
 
@@ -74,6 +85,16 @@ def _common_scripts(has_probes: bool, has_barrier: bool) -> tuple[File, ...]:
     sockets["postgres_socket"] = POSTGRES_SOCKET
     paths = (f"{ROOT}/{name}.lua" for name in ON_EVERY_SERVER)
     return tuple(File(path, render("local_proxy", path, **settings, **sockets)) for path in paths)
+
+
+@lru_cache(maxsize=16)
+def _request_scripts(layout: Layout) -> tuple[File, ...]:
+    apps = layout.site.apps
+    paths = [FAILED_ANSWERS_LUA] if marking_apps(layout.site) else []
+    limited = [(app, request_slots(layout, app)) for app in apps if app.limit_requests]
+    if limited:
+        paths += [*ADMISSION_RULES_LUA, ADMISSION_LUA]
+    return tuple(File(path, render("local_proxy", path, apps=limited)) for path in paths)
 
 
 @lru_cache

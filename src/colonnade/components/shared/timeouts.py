@@ -34,6 +34,11 @@ ONLY_SERVER_CHECK = 5
 ONLY_SERVER_WORKER_CHECK = 2
 """The same for a worker. An app with a disk is checked as on other sites: its restart waits for the next check."""
 
+LONGEST_STALL = NO_PRIMARY + 10
+"""With `limit_requests`, requests wait for a slot through a stall of this length, such as the slowest failover."""
+OVERLOAD_WAIT = 1
+"""The same in an overload, or in a longer stall."""
+
 LONGEST_SILENCE = 3600
 """Of a WebSocket or an event stream, in both directions. Programs that keep them open for longer send a ping."""
 

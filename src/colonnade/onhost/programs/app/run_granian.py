@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # managed by colonnade: change colonnade.toml and apply, not this file
-"""run-granian --interface asgi|wsgi OPTION…: granian, whose application sees the client's address."""
+"""run-granian --interface asgi|wsgi OPTION…: granian, with colonnade's wrappers around the application."""
 
 from __future__ import annotations
 
@@ -8,7 +8,9 @@ import runpy
 import sys
 from typing import Any
 
+import colonnade_answers
 import colonnade_forwarded
+import colonnade_scoreboard
 import granian.server
 
 # An app may bring its own granian. Before 2.0 the server was one module.
@@ -17,8 +19,10 @@ LOAD = SERVER.load_target
 
 
 def load_target(*arguments: Any, **options: Any) -> Any:
-    wrap = colonnade_forwarded.asgi if sys.argv[2] == "asgi" else colonnade_forwarded.wsgi
-    return wrap(LOAD(*arguments, **options))
+    application = LOAD(*arguments, **options)
+    if sys.argv[2] == "asgi":
+        return colonnade_scoreboard.asgi(colonnade_forwarded.asgi(application))
+    return colonnade_scoreboard.wsgi(colonnade_answers.wsgi(colonnade_forwarded.wsgi(application)))
 
 
 if __name__ == "__main__":

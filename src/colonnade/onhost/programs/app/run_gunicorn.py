@@ -11,6 +11,7 @@ import sys
 from typing import Any
 
 import colonnade_forwarded
+import colonnade_scoreboard
 from gunicorn.app.wsgiapp import WSGIApplication
 from gunicorn.config import make_settings
 
@@ -19,7 +20,7 @@ class Forwarded(WSGIApplication):  # type: ignore[misc]
     def load(self) -> Any:
         # uvicorn's worker reads the header itself.
         is_asgi = "uvicorn" in self.cfg.worker_class_str
-        return super().load() if is_asgi else colonnade_forwarded.wsgi(super().load())
+        return super().load() if is_asgi else colonnade_scoreboard.wsgi(colonnade_forwarded.wsgi(super().load()))
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@ import sys
 import time
 from typing import Any
 
+import colonnade_scoreboard
 import uvicorn
 from uvicorn.server import Server
 
@@ -49,6 +50,18 @@ async def close_websockets(connections: set[Any], seconds: float) -> None:
         await asyncio.sleep(STEP)
 
 
+def note_requests() -> None:
+    """Wraps the application once uvicorn has loaded it."""
+    load = uvicorn.Config.load
+
+    def load_and_wrap(self: uvicorn.Config) -> None:
+        load(self)
+        self.loaded_app = colonnade_scoreboard.asgi(self.loaded_app)
+
+    setattr(uvicorn.Config, "load", load_and_wrap)  # noqa: B010
+
+
 if __name__ == "__main__":
+    note_requests()
     spread_shutdown(float(sys.argv.pop(1)))
     uvicorn.main()

@@ -1,0 +1,109 @@
+"""admission.lua before real granian. Each app has one worker and eight slots."""
+
+import re
+from time import sleep
+
+import pytest
+
+from colonnade.components.local_proxy.api import GATE_HEADER, gate_password
+from tests.lua.proxy import until
+from tests.lua.workers import ONE_SERVER, Visit, begun, running_worker
+from tests.lua.workers import packages as packages
+
+pytestmark = pytest.mark.lab
+LIMITED = 'path = ".", wsgi = "pages_app:wsgi", workers = 1, limit_requests = true, concurrency = 8'
+SITE = f"""{ONE_SERVER}
+apps.shop = {{ {LIMITED}, host = "a.example.com" }}
+apps.hasty = {{ {LIMITED}, host = "b.example.com", timeout = 2 }}
+apps.chat = {{ {LIMITED}, host = "c.example.com", long_requests = ["/poll"] }}
+"""
+
+
+def visits(proxy, path, count, app="shop"):
+    return [Visit(proxy, app, path.format(name=f"user-{number}", number=number)) for number in range(count)]
+
+
+def assert_begun(proxy, pattern, count, app="shop"):
+    until(lambda: begun(proxy, pattern) >= count, f"{count} requests have begun")
+    assert [Visit(proxy, app, path).status() for path in ("/", "/about", "/users/ann/profile")] == [200] * 3
+    assert begun(proxy, pattern) == count
+
+
+@pytest.mark.parametrize("path", ["/pay", "/orders/{number}/pay", "/users/{name}/pay"])
+def test_a_stalled_page_gets_half_of_the_slots_and_loses_no_request(packages, proxy, path):
+    with running_worker(proxy, packages, "shop"):
+        stalled = visits(proxy, f"{path}?until=go", 30)
+        assert_begun(proxy, ".*/pay", 4)
+        (proxy.folder / "go").touch()
+        assert [visit.status() for visit in stalled] == [200] * 30
+
+
+def test_a_request_whose_visitor_has_left_is_not_begun(packages, proxy):
+    with running_worker(proxy, packages, "shop"):
+        running = visits(proxy, "/pay?until=go", 4)
+        assert_begun(proxy, "/pay", 4)
+        waiting = visits(proxy, "/pay", 10)
+        assert_begun(proxy, "/pay", 4)
+        last = Visit(proxy, "shop", "/pay")
+        for visit in (*waiting, *running[1:]):
+            visit.leave()
+        # Only after such a wait does the proxy look for the visitor.
+        sleep(2)
+        assert_begun(proxy, "/pay", 4)
+        (proxy.folder / "go").touch()
+        assert last.status() == 200
+        assert_begun(proxy, "/pay", 5)
+
+
+def test_requests_that_timed_out_count_until_their_page_answers(packages, proxy):
+    with running_worker(proxy, packages, "hasty"):
+        first = visits(proxy, "/pay?until=go", 4, "hasty")
+        assert [visit.status() for visit in first] == [504] * 4
+        statuses = [visit.status() for visit in visits(proxy, "/pay?until=go", 10, "hasty")]
+        # A second trial may begin just before the wait of the others ends.
+        assert (statuses.count(504), statuses.count(503)) in ((1, 9), (2, 8))
+        (proxy.folder / "go").touch()
+        assert Visit(proxy, "hasty", "/pay").status() == 200
+        before = begun(proxy, "/pay")
+        visits(proxy, "/pay?until=never", 4, "hasty")
+        until(lambda: begun(proxy, "/pay") == before + 4, "the page has its half again")
+
+
+def test_no_way_of_ending_keeps_a_slot(packages, proxy):
+    with running_worker(proxy, packages, "shop"):
+        for path in ("/export?rows=100000&width=1000", "/export?rows=5&end=error", "/export?rows=1&length=9") * 8:
+            visit = Visit(proxy, "shop", path)
+            until(visit.has_answer, "the answer begins")
+            visit.leave()
+        for visit in visits(proxy, "/quick", 50):
+            visit.leave()
+        visits(proxy, "/crash?until=never", 3)
+        assert_begun(proxy, "/crash", 3)
+    until(lambda: re.search(r"\napp-shop,a-1,.*,DOWN,", proxy.admin("show stat")), "the worker is down")
+    assert Visit(proxy, "shop", "/").status() == 503
+    with running_worker(proxy, packages, "shop"):
+        for path, count in (("/a", 4), ("/b/b", 2), ("/c/c/c", 1), ("/d/d/d/d", 1)):
+            visits(proxy, f"{path}?until=never", 5)
+            until(lambda path=path, count=count: begun(proxy, path) == count, f"{path} has its slots")
+
+
+def test_long_polls_and_the_health_gate_need_no_slot(packages, proxy):
+    with running_worker(proxy, packages, "chat"):
+        visits(proxy, "/poll/{number}?until=never", 30, "chat")
+        assert_begun(proxy, "/poll/.*", 30, "chat")
+        visits(proxy, "/pay?until=never", 5, "chat")
+        assert_begun(proxy, "/pay", 4, "chat")
+        gate = {GATE_HEADER: f"{gate_password(proxy.design.layout)}:a-1"}
+        assert Visit(proxy, "chat", "/pay", gate).status() == 200
+
+
+def test_requests_wait_through_a_stall_and_a_reload(packages, proxy):
+    with running_worker(proxy, packages, "shop"):
+        stalled = visits(proxy, "/pay?until=go", 20)
+        assert_begun(proxy, "/pay", 4)
+        proxy.start()
+        # Longer than an overload would be tolerated.
+        sleep(6)
+        (proxy.folder / "go").touch()
+        assert [visit.status() for visit in stalled] == [200] * 20
+        until(lambda: proxy.processes[0].poll() is not None, "the replaced process has ended")
