@@ -24,6 +24,12 @@ def test_the_name_for_replicas_leads_to_the_same_database_on_a_replica(proxy):
     assert client.ask() in ("b", "c")
 
 
+def test_the_apps_password_opens_its_own_reserve_role(proxy):
+    assert proxy.session(user="web-reserve")[0].ask() == "a"
+    assert "C28P01" in proxy.session("api", user="web-reserve")[1]
+    assert logins(proxy) == [("a", {"user": "web-reserve", "database": "web"})]
+
+
 def test_no_other_login_reaches_postgresql(proxy):
     assert "C28P01" in proxy.session(password="wrong")[1]
     assert "C28P01" in proxy.session(password="")[1]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import shlex
+import sys
 from typing import Annotated
 
 import typer
@@ -19,6 +20,8 @@ from colonnade.operations.database_servers import find_primary, find_replica
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet, open_fleet
 from colonnade.remote.terminal import on_terminal, run_in_terminal
+
+IDLE_LIMIT = "idle_in_transaction_session_timeout"
 
 ArgumentsArgument = Annotated[list[str] | None, typer.Argument(help="for psql, after --", show_default=False)]
 
@@ -36,10 +39,15 @@ def psql(
 ) -> None:
     """Open psql in an app's database. Example: `colonnade psql -- -c "SELECT count(*) FROM orders"`"""
     session = open_session(file, environment)
-    name = selected_app(session.site, app).name
-    role = "" if admin else f"env PGOPTIONS='-c role={name}' "
+    chosen = selected_app(session.site, app)
+    name = chosen.name
+    options = [] if admin else [f"-c role={name}"]
+    # Visitors would wait for the locks of a forgotten transaction. A script may wait for its input, as from pg_dump.
+    if chosen.limit_requests and not beside and sys.stdin.isatty():
+        options.append(f"-c {IDLE_LIMIT}={chosen.timeout}s")
+        log(f"a transaction is rolled back when it idles for {chosen.timeout} s; to allow that: SET {IDLE_LIMIT} = 0;")
     words = ["psql", "-h", COPY_SOCKETS if beside else SOCKETS, "-d", name, *(arguments or ())]
-    command = f"{AS_POSTGRES} {role}{shlex.join(words)}"
+    command = f"{AS_POSTGRES} env PGOPTIONS={shlex.quote(' '.join(options))} {shlex.join(words)}"
     raise typer.Exit(asyncio.run(_run(session, command, replica=replica, beside=beside)))
 
 

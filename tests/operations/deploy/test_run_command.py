@@ -15,7 +15,7 @@ from colonnade.components.app.api import release_probe_name
 from colonnade.components.shared.sandbox import SANDBOX
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
-from colonnade.model.probe import Reading, Status
+from colonnade.model.probe import NO_FACTS, Reading, Status
 from colonnade.model.progress import silent
 from colonnade.model.resources import File
 from colonnade.model.step_programs import step_command
@@ -102,11 +102,21 @@ def test_the_first_server_that_is_well() -> None:
     assert caught.value.detail == "app1: no answer in 5 s; app2: does not answer"
 
 
+def test_a_command_runs_although_all_workers_hang() -> None:
+    site = example("guestbook")
+    hung = spoiled(all_well(site), "app1", "app", Status.UNKNOWN, release="r1")
+    assert healthy_server(site.apps[0], hung) == "app2"
+    assert healthy_server(site.apps[0], lost(hung, "app2")) == "app1"
+
+
 def test_busy_servers_are_asked_again_for_a_while_and_broken_servers_once(monkeypatch):
     site = example("guestbook")
     well = {name: seen for name, seen in all_well(site).items() if name.startswith("app")}
-    late = {name: tuple(replace(r, status=Status.UNKNOWN, is_late=True) for r in seen) for name, seen in well.items()}
-    down = {name: tuple(replace(r, status=Status.DOWN) for r in seen) for name, seen in well.items()}
+    late = {
+        name: tuple(replace(r, status=Status.UNKNOWN, facts=NO_FACTS, is_late=True) for r in seen)
+        for name, seen in well.items()
+    }
+    down = {name: tuple(replace(r, status=Status.DOWN, facts=NO_FACTS) for r in seen) for name, seen in well.items()}
 
     def chosen_after(*looks):
         answers = iter(looks)

@@ -6,16 +6,18 @@ from colonnade.components.app.ending import close_connections, end_command
 from colonnade.components.app.environment import REFERENCES, SET, placeholders, unknown, variables_file
 from colonnade.components.app.image_sandbox import MOUNT_SOCKETS, ROOT, RUNTIME, adopt_image
 from colonnade.components.app.jobs import RUN_JOB, claim_properties, run_now
+from colonnade.components.app.migration_guard import CHOOSE_ROLE
 from colonnade.components.app.old_copies import OldCopy, describe_old_copy, old_copies_script, parse_old_copies
 from colonnade.components.app.probes import release_probe_name, worker_probes
 from colonnade.components.app.release_units import collect_unit, migrate_unit, pack_collected
-from colonnade.components.app.sandbox import RELEASES, account, restrict_code, root, unit_properties
+from colonnade.components.app.sandbox import RELEASES, account, reserve_path, restrict_code, root, unit_properties
 from colonnade.components.app.settings import differences, fingerprints, index_path
 from colonnade.components.app.unit_file import TRANSLATE_PORT
 from colonnade.components.app.workers import CROWDED, instances, port, position_of, unit
 from colonnade.onhost.programs.app.run_with_lease import EXPIRY as LEASE_EXPIRY
 
 __all__ = [
+    "CHOOSE_ROLE",
     "CROWDED",
     "LEASE_EXPIRY",
     "MOUNT_SOCKETS",
@@ -52,6 +54,7 @@ __all__ = [
     "process_units",
     "release_command",
     "release_probe_name",
+    "reserve_path",
     "restrict_code",
     "root",
     "run_now",

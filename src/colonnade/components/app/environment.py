@@ -13,6 +13,7 @@ from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.vault import Vault
+from colonnade.onhost.lib.role_names import reserve_of
 
 FILE = "/etc/colonnade/apps/app.env"
 # Their endpoints are beside the application.
@@ -125,12 +126,15 @@ def runs_variable(layout: Layout, app: App, pool: str = RUNS_POOL) -> tuple[str,
 
 
 def environment(
-    layout: Layout, app: App, client: Client | None = None, *, has_socket: bool = True
+    layout: Layout, app: App, client: Client | None = None, *, has_socket: bool = True, is_reserve: bool = False
 ) -> list[tuple[str, str]]:
     """What its workers get, or what reaches the database as another client. Its own values come last and win."""
     vault = layout.vault
     host, client = layout.site.host_of(app), client or workers_client(app)
-    defaults = values(app, host, _passwords(vault, app), client, has_socket=has_socket)
+    passwords = _passwords(vault, app)
+    if is_reserve:
+        passwords["database_user"] = reserve_of(passwords["database_user"])
+    defaults = values(app, host, passwords, client, has_socket=has_socket)
     secrets = {name: vault.value(name) or "" for name in app.secrets}
     record = [runs_variable(layout, app)] if app.jobs else []
     # Only after a rotation: many programs would take an empty text for a key.
@@ -150,9 +154,10 @@ def variables_file(layout: Layout, app: App, client: Client | None) -> str:
     return render("app", FILE, variables=environment(layout, app, client, has_socket=False))
 
 
-def overrides(layout: Layout, app: App, client: Client) -> list[tuple[str, str]]:
+def overrides(layout: Layout, app: App, client: Client, *, is_reserve: bool = False) -> list[tuple[str, str]]:
     """The variables in which this client differs from the workers."""
-    return sorted(dict(environment(layout, app, client)).items() - dict(environment(layout, app)).items())
+    of_client = environment(layout, app, client, is_reserve=is_reserve)
+    return sorted(dict(of_client).items() - dict(environment(layout, app)).items())
 
 
 def placeholders(app: App) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from colonnade.components.pgbouncer.api import ENDPOINTS_USER
 from colonnade.components.shared.postgres.clients import GUARD, GUARD_SOCKET, PRIMARY_PORT, Client
-from colonnade.components.shared.programs import python_program
+from colonnade.components.shared.programs import json_settings, python_program
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
@@ -14,6 +14,7 @@ from colonnade.model.resources import File, Resource
 from colonnade.model.site import Role, Server
 
 PROGRAM = "/etc/colonnade/apps/guard-migration"
+CHOOSE_ROLE = "/etc/colonnade/apps/choose-role"
 UNIT = "/etc/systemd/system/colonnade-migration-guard@.service"
 REPORTS = "/run/colonnade-migration-guard-{app}.json"
 
@@ -28,3 +29,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     paths = {"reports": REPORTS.format(app="%i"), "socket": GUARD_SOCKET.format(app="%i")}
     yield from python_program(PROGRAM, "app.guard_migration")
     yield File(UNIT, render("app", UNIT, program=PROGRAM, user=ENDPOINTS_USER, **paths, **login))
+    target = {"host": login["host"], "port": str(PRIMARY_PORT), "user": GUARD, "dbname": "postgres"}
+    keys = {"sslmode": "verify-full", "sslrootcert": tls.ca_path, "sslcert": tls.bundle_path, "sslkey": tls.bundle_path}
+    yield File(f"{CHOOSE_ROLE}.json", json_settings({**target, **keys}))
+    yield from python_program(CHOOSE_ROLE, "app.choose_role")

@@ -95,6 +95,11 @@ def overrides_path(app: App, client: Client) -> str:
     return f"{APPLIED}/{app.name}.{client}.env"
 
 
+def reserve_path(app: App) -> str:
+    """The variables with which a command logs in as the app's reserve role."""
+    return f"{APPLIED}/{app.name}.reserve.env"
+
+
 def unit_properties(
     app: App, release: str, *, secrets: bool = True, client: Client = Client.SESSIONS, is_worker: bool = False
 ) -> tuple[str, ...]:

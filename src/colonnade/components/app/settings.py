@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from colonnade.components.app import background, once
 from colonnade.components.app.app_servers import command_line
 from colonnade.components.app.environment import FILE, environment, overrides
-from colonnade.components.app.sandbox import APPLIED, environment_path, overrides_path
+from colonnade.components.app.sandbox import APPLIED, environment_path, overrides_path, reserve_path
 from colonnade.components.app.unit_file import Program, templates_of, unit_file
 from colonnade.components.app.workers import environment_of, instances, port
 from colonnade.components.shared.cached_resources import cached_resources
@@ -74,6 +74,8 @@ def _variables(layout: Layout, app: App) -> Iterable[File]:
     for client in (Client.SESSIONS, Client.MIGRATIONS):
         variables = render("app", FILE, variables=overrides(layout, app, client))
         yield File(overrides_path(app, client), variables, mode=0o600, secret=True)
+    reserve = render("app", FILE, variables=overrides(layout, app, Client.SESSIONS, is_reserve=True))
+    yield File(reserve_path(app), reserve, mode=0o600, secret=True)
     yield from once.variables(layout, app)
 
 

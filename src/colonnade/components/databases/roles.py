@@ -12,6 +12,7 @@ from colonnade.components.shared.postgres.extensions import extensions_of
 from colonnade.components.shared.programs import script
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout
+from colonnade.onhost.lib.role_names import reserve_of
 
 SQL = "/etc/colonnade/databases/roles.sql"
 EXTENSIONS = "/etc/colonnade/databases/extensions.sql"
@@ -42,5 +43,11 @@ def fingerprint(body: str) -> str:
 def connections_sql(layout: Layout) -> str:
     apps = [app.name for app in layout.site.apps]
     return render(
-        "databases", CONNECTIONS, guard=GUARD, budgets=budgets(layout), names=layout.site.databases, apps=apps
+        "databases",
+        CONNECTIONS,
+        guard=GUARD,
+        budgets=budgets(layout),
+        names=layout.site.databases,
+        apps=apps,
+        reserves={app: reserve_of(app) for app in apps},
     )

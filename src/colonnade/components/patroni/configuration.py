@@ -19,6 +19,7 @@ from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.layout import Certificate, Layout
 from colonnade.model.site import Role, Server, host_port
 from colonnade.onhost.lib.patroni import WITHOUT_REPLICA
+from colonnade.onhost.lib.role_names import reserve_of
 
 CONFIG = "/etc/patroni/config.yml"
 DYNAMIC = "/etc/colonnade/patroni/dynamic.json"
@@ -231,7 +232,7 @@ def pg_hba(layout: Layout) -> list[str]:
         f"local {IMPORT_DATABASE} all peer map=import",
     ]
     if apps := _apps_on_socket(layout):
-        lines += [f"local {app} {app} peer map=proxy" for app in apps]
+        lines += [f"local {app} {app},{reserve_of(app)} peer map=proxy" for app in apps]
         # The question for a password tells wait.lua that the lines above are in effect.
         lines.append("local postgres endpoint-check scram-sha-256")
     lines += ["local replication replicator peer map=own", "local all all reject"]
@@ -241,6 +242,8 @@ def pg_hba(layout: Layout) -> list[str]:
     for name in layout.site.databases:
         lines += [f"hostssl {name} {name} {_host(server)} cert map=apps" for server in layout.with_role(Role.APP)]
     for server in layout.with_role(Role.APP):
+        for app in layout.site.apps:
+            lines.append(f"hostssl {app.name} {reserve_of(app.name)} {_host(server)} cert map=apps")
         lines.append(f"hostssl postgres {GUARD} {_host(server)} cert map=apps")
         # No such role exists. wait.lua hangs up when it is asked for a password, which PostgreSQL does not log.
         lines.append(f"hostnossl postgres endpoint-check {_host(server)} scram-sha-256")
@@ -251,7 +254,7 @@ def pg_hba(layout: Layout) -> list[str]:
 def pg_ident(layout: Layout) -> list[str]:
     """Who a user of the system, or the server that a certificate names, may be in PostgreSQL."""
     peers = [f"peers {peer.name} {user}" for peer in layout.with_role(Role.DB) for user in ("replicator", "rewind")]
-    apps = [app.name for app in layout.site.apps]
+    apps = [role for app in layout.site.apps for role in (app.name, reserve_of(app.name))]
     roles = {Client.POOLS: layout.site.databases, Client.SESSIONS: apps, Client.MIGRATIONS: (*apps, GUARD)}
     clients = [
         f"apps {client_name(client, server)} {role}"
@@ -260,7 +263,7 @@ def pg_ident(layout: Layout) -> list[str]:
         for role in roles[client]
     ]
     importers = [f"import postgres {app.name}" for app in layout.site.apps]
-    proxy = [f"proxy {ENDPOINTS_USER} {app}" for app in _apps_on_socket(layout)]
+    proxy = [f"proxy {ENDPOINTS_USER} {role}" for app in _apps_on_socket(layout) for role in (app, reserve_of(app))]
     return ["own postgres replicator", *importers, *proxy, *peers, *clients]
 
 

@@ -7,7 +7,7 @@ import shlex
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass
 
-from colonnade.components.app.api import release_probe_name, root, unit_properties
+from colonnade.components.app.api import CHOOSE_ROLE, release_probe_name, reserve_path, root, unit_properties
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App, Job
 from colonnade.model.container_image import ENTER
@@ -15,6 +15,7 @@ from colonnade.model.probe import Reading, Readings, Status
 from colonnade.model.progress import Report
 from colonnade.model.site import Role, Server, Site
 from colonnade.model.step_programs import step_command
+from colonnade.onhost.lib.role_names import reserve_of
 from colonnade.onhost.lib.unit_names import is_worker
 from colonnade.onhost.steps.app_settings import pinned
 from colonnade.onhost.steps.older_defaults import with_var_tmp_on_disk
@@ -59,11 +60,17 @@ async def in_live_generation(remote: Remote, app: App, invocation: Invocation) -
     if links.status:
         raise UserError(remote.server.name, f"{app.name} has no release there yet", "colonnade deploy")
     release, settings, index = links.output.decode().removeprefix("releases/").split("\n", 2)
-    parts = (invocation.command, invocation.properties)
+    parts = (invocation.command, (*invocation.properties, *await _reserve_properties(remote, app)))
     command, properties = (tuple(pinned(app.name, word, release, settings) for word in words) for words in parts)
     if json.loads(index).get("keeps_var_tmp"):
         properties = with_var_tmp_on_disk(properties)
     return Invocation(command, properties, release=release)
+
+
+async def _reserve_properties(remote: Remote, app: App) -> tuple[str, ...]:
+    """Returns what leads a command to the reserved connections, if the app has used up its own."""
+    role = await remote.run(f"[ ! -x {CHOOSE_ROLE} ] || {CHOOSE_ROLE} {app.name}")
+    return (f"EnvironmentFile=-{reserve_path(app)}",) if role.output.decode().strip() == reserve_of(app.name) else ()
 
 
 def exec_command(unit: str, invocation: Invocation, *, terminal: bool) -> str:
@@ -90,11 +97,15 @@ def app_servers(site: Site, name: str | None) -> tuple[Server, ...]:
 def healthy_server(app: App, readings: Readings) -> str:
     """Returns the first server whose workers of the app all answer, or that answers and is meant to have none.
 
-    Raises UserError if there is no such server.
+    Otherwise returns the first server that has a release: the command may be the repair. Raises UserError if none has.
     """
     for name, server_readings in readings.items():
         workers = _of_workers(app, server_readings)
         if workers and all(reading.status is Status.OK for reading in workers):
+            return name
+    for name, server_readings in readings.items():
+        is_behind = any("behind" in reading.facts.details for reading in server_readings)
+        if not is_behind and any(reading.facts.release for reading in _of_workers(app, server_readings)):
             return name
     seen_as = "; ".join(f"{name}: {_best_status(server_readings)}" for name, server_readings in readings.items())
     hint = "see colonnade status; --on SERVER uses one anyway"

@@ -21,6 +21,7 @@ from colonnade.components.shared.postgres.clients import GUARD
 from colonnade.components.shared.programs import python_program
 from colonnade.components.shared.rendering import render
 from colonnade.lab.host import environment
+from colonnade.onhost.lib.role_names import reserve_of
 from tests.golden.test_accepted import CONTAINER
 from tests.lab.waiting import until
 
@@ -136,8 +137,17 @@ def running_database(root: Path, folder: Path) -> Iterator[Database]:
     archive, launcher = python_program(PROGRAM, "app.guard_migration")
     (folder / "guard.zip").write_bytes(archive.data)
     (folder / "guard-migration").write_text(launcher.content.replace(archive.path, "/shared/guard.zip"))
-    roles = render("databases", "/etc/colonnade/databases/connections.sql", guard=GUARD, budgets={}, names=[], apps=[])
-    (folder / "roles.sql").write_text(roles + "".join(f"CREATE ROLE {app} LOGIN;\n" for app in APPS))
+    reserves = {app: reserve_of(app) for app in APPS}
+    roles = render(
+        "databases",
+        "/etc/colonnade/databases/connections.sql",
+        guard=GUARD,
+        budgets={},
+        names=[],
+        apps=[],
+        reserves=reserves,
+    )
+    (folder / "roles.sql").write_text("".join(f"CREATE ROLE {app} LOGIN;\n" for app in APPS) + roles)
     script = Path(__file__).with_name("start-postgres.sh").read_text()
     command = [*CONTAINER, f"--directory={root}", f"--bind={folder}:/shared", "/bin/sh", "-c", script]
     loop = asyncio.new_event_loop()

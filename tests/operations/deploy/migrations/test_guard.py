@@ -203,3 +203,28 @@ assert connection.execute("SELECT id FROM entries ORDER BY id").fetchall() == [(
     with database.migrating(script(code), tools) as run:
         assert run.finish() == 0
         assert not may_repeat(run.reports)
+
+
+@pytest.fixture
+def only_worker(database):
+    """Takes the last of the app's connections."""
+    admin, worker = database.connect("postgres"), database.connect()
+    admin.run("ALTER ROLE web CONNECTION LIMIT 1")
+    yield worker
+    admin.run("ALTER ROLE web CONNECTION LIMIT -1; ALTER ROLE web RESET ALL")
+
+
+@pytest.mark.parametrize("framework", COMMANDS)
+def test_without_a_free_connection_a_migration_uses_the_reserve(database, tools, only_worker, framework):
+    only_worker.run("ALTER ROLE web SET statement_timeout = '1min'")
+    with database.migrating(COMMANDS[framework], tools, PROJECTS / framework) as run:
+        assert run.finish() == 0
+    assert only_worker.column(AMOUNTS) == [500]
+    assert only_worker.column("SELECT DISTINCT tableowner FROM pg_tables WHERE schemaname = 'public'") == ["web"]
+
+
+def test_a_role_with_its_own_search_path_has_no_reserve(database, tools, only_worker):
+    only_worker.run("ALTER ROLE web SET search_path = tenant")
+    with database.migrating(script("connection.execute(CENTS)"), tools) as run:
+        assert run.finish() == 1
+    assert only_worker.column(AMOUNTS) == [5]

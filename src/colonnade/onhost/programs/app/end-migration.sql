@@ -2,7 +2,7 @@
 SELECT pg_terminate_backend(a.pid, 2000) AS has_ended
 FROM pg_stat_activity AS a INNER JOIN pg_stat_ssl AS s ON a.pid = s.pid
 WHERE
-    a.usename = %(app)s AND a.application_name <> current_setting('application_name')
+    a.usename = any(%(roles)s) AND a.application_name <> current_setting('application_name')
     AND s.client_dn = (
         SELECT own.client_dn FROM pg_stat_ssl AS own
         WHERE own.pid = pg_backend_pid()

@@ -11,12 +11,14 @@ from __future__ import annotations
 import asyncio
 import json
 import signal
-import sys
 from contextlib import suppress
 from typing import Any
 
 from colonnade.onhost.lib.own_files import read_sql
+from colonnade.onhost.lib.role_names import reserve_of
 from colonnade.onhost.lib.systemd import notify
+from colonnade.onhost.programs.app.choose_role import choose_role
+from colonnade.onhost.programs.app.guard_database import Database
 from colonnade.onhost.programs.app.migration_ledger import SHOWN
 from colonnade.onhost.programs.app.migration_relay import Relay
 
@@ -25,45 +27,12 @@ POLL_SECONDS = 0.2
 PATIENCE = 1.5
 # Ordinary transactions release their locks sooner.
 SHORT = 0.5
-# For a login, and for a query. The unit's TimeoutStopSec has room for those of the guard's end.
-TIMEOUT_SECONDS = 5
-NAME = "colonnade migration guard"
 
 WAITS = read_sql(__name__, "lock-waits.sql")
 # Without pg_locks, which briefly stops all who take a lock.
 WAITING = "SELECT pid FROM pg_stat_activity WHERE pid = any(%(pids)s) AND wait_event_type = 'Lock'"
 WRITERS = read_sql(__name__, "possible-writers.sql")
 END = read_sql(__name__, "end-migration.sql")
-
-
-class Database:
-    """A connection that is made again after a failure."""
-
-    def __init__(self, **login: str) -> None:
-        self._login = {**login, "application_name": NAME}
-        self._connection: Any = None
-
-    async def rows(self, statement: str, **values: object) -> list[dict[str, Any]] | None:
-        """Runs the statement. Returns None if PostgreSQL does not answer."""
-        return await asyncio.to_thread(self._rows, statement, values)
-
-    def _rows(self, statement: str, values: dict[str, object]) -> list[dict[str, Any]] | None:
-        import psycopg2.extras  # Only servers have it.
-
-        # The first attempt may find a connection that a failover has closed.
-        for _ in range(2 if self._connection else 1):
-            try:
-                if not self._connection:
-                    options = f"-c statement_timeout={TIMEOUT_SECONDS}s -c search_path=pg_catalog"
-                    self._connection = psycopg2.connect(connect_timeout=TIMEOUT_SECONDS, options=options, **self._login)
-                    self._connection.autocommit = True
-                with self._connection.cursor(cursor_factory=psycopg2.extras.RealDictCursor) as cursor:
-                    cursor.execute(statement, values)
-                    return list(cursor.fetchall())
-            except psycopg2.Error as error:
-                print(f"no answer from the primary: {error}", file=sys.stderr, flush=True)
-                self._connection = None
-        return None
 
 
 def holds_others_up(wait: dict[str, Any]) -> bool:
@@ -80,9 +49,9 @@ def report(event: str, **fields: Any) -> None:
 
 
 class Guard:
-    def __init__(self, app: str) -> None:
-        self.app, self.relay = app, Relay()
-        self.cluster, self.own_database = Database(), Database(user=app, dbname=app)
+    def __init__(self, app: str, role: str, cluster: Database) -> None:
+        self.app, self.relay = app, Relay(role)
+        self.cluster, self.own_database = cluster, Database(user=role, dbname=app)
         self._named: set[tuple[object, ...]] = set()
 
     async def watch(self, stopping: asyncio.Event) -> None:
@@ -136,12 +105,14 @@ class Guard:
 
     async def _end_processes(self) -> bool:
         """Returns whether none is left."""
-        await self.cluster.rows(END, app=self.app)
-        return await self.cluster.rows(END, app=self.app) == []
+        roles = [self.app, reserve_of(self.app)]
+        await self.cluster.rows(END, roles=roles)
+        return await self.cluster.rows(END, roles=roles) == []
 
 
 async def guard_migration(app: str, path: str) -> None:
-    guard, stopping = Guard(app), asyncio.Event()
+    cluster, stopping = Database(), asyncio.Event()
+    guard = Guard(app, await choose_role(cluster, app), cluster)
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, stopping.set)
     await asyncio.start_unix_server(guard.relay.accept, path)
     # Lets the migration's unit start.

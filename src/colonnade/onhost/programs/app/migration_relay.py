@@ -1,4 +1,4 @@
-"""Passes a migration's connections on to the primary. It changes no byte, and shows each message to the ledger."""
+"""Passes a migration's connections on to the primary. It sets their role, and shows each message to the ledger."""
 
 from __future__ import annotations
 
@@ -11,6 +11,8 @@ from collections.abc import Callable, Iterator
 from colonnade.onhost.programs.app.migration_ledger import Changes, Session
 
 CHUNK = 1 << 16
+# The major version. Requests for TLS and cancel requests have another number in its place.
+PROTOCOL = b"\0\3"
 HEAD = 5
 """Bytes before a message's body: its type and its length."""
 
@@ -39,7 +41,8 @@ class Messages:
 class Relay:
     """The connections of one run of a migration."""
 
-    def __init__(self) -> None:
+    def __init__(self, role: str) -> None:
+        self._role = role
         self._open: dict[Session, asyncio.Task[None]] = {}
         self._closed = Changes()
         self.is_stopped = False
@@ -76,7 +79,7 @@ class Relay:
             return
         try:
             length = await client.readexactly(4)
-            startup = length + await client.readexactly(int.from_bytes(length) - 4)
+            startup = startup_message(await client.readexactly(int.from_bytes(length) - 4), self._role)
             # PostgreSQL does not answer the end of TLS while it runs a statement.
             server, to_server = await asyncio.open_connection(
                 os.environ["PGHOST"], os.environ["PGPORT"], ssl=tls(), ssl_shutdown_timeout=1
@@ -112,6 +115,13 @@ class Relay:
                 await target.drain()
         except OSError as error:
             print(f"a connection of the migration has broken: {error}", file=sys.stderr, flush=True)
+
+
+def startup_message(body: bytes, role: str) -> bytes:
+    """Returns the message that begins a connection, for this role. Of two users PostgreSQL takes the last."""
+    if body.startswith(PROTOCOL):
+        body = body.removesuffix(b"\0") + f"user\0{role}\0\0".encode()
+    return (len(body) + 4).to_bytes(4) + body
 
 
 def tls() -> ssl.SSLContext:

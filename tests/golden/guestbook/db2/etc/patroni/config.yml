@@ -152,8 +152,10 @@ postgresql:
   - hostssl postgres rewind 10.0.0.43/32 cert map=peers
   - hostssl web web 10.0.0.31/32 cert map=apps
   - hostssl web web 10.0.0.32/32 cert map=apps
+  - hostssl web web-reserve 10.0.0.31/32 cert map=apps
   - hostssl postgres migration-guard 10.0.0.31/32 cert map=apps
   - hostnossl postgres endpoint-check 10.0.0.31/32 scram-sha-256
+  - hostssl web web-reserve 10.0.0.32/32 cert map=apps
   - hostssl postgres migration-guard 10.0.0.32/32 cert map=apps
   - hostnossl postgres endpoint-check 10.0.0.32/32 scram-sha-256
   pg_ident:
@@ -167,11 +169,15 @@ postgresql:
   - peers db3 rewind
   - apps pgbouncer@app1 web
   - apps sessions@app1 web
+  - apps sessions@app1 web-reserve
   - apps migrations@app1 web
+  - apps migrations@app1 web-reserve
   - apps migrations@app1 migration-guard
   - apps pgbouncer@app2 web
   - apps sessions@app2 web
+  - apps sessions@app2 web-reserve
   - apps migrations@app2 web
+  - apps migrations@app2 web-reserve
   - apps migrations@app2 migration-guard
 log:
   level: INFO

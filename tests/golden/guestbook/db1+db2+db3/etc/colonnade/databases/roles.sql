@@ -28,4 +28,10 @@ ALTER ROLE "web" SET pg_stat_statements.track_planning = off;
 ALTER ROLE "postgres" SET pg_stat_statements.track_utility = off;
 ALTER ROLE "postgres" SET pg_stat_statements.track_planning = off;
 GRANT SET ON PARAMETER pg_stat_statements.track_utility, pg_stat_statements.track_planning TO "web";
-COMMENT ON DATABASE postgres IS 'colonnade roles 0e53dd59bee315fe';
+-- Migrations and commands log in as these roles while their app has no connection left, and then act as the app.
+SELECT 'CREATE ROLE "web-reserve" IN ROLE "web"' WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'web-reserve') \gexec
+ALTER ROLE "web-reserve" LOGIN NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION PASSWORD NULL CONNECTION LIMIT 4;
+ALTER ROLE "web-reserve" SET role = "web";
+ALTER ROLE "web-reserve" SET pg_stat_statements.track_utility = off;
+ALTER ROLE "web-reserve" SET pg_stat_statements.track_planning = off;
+COMMENT ON DATABASE postgres IS 'colonnade roles 5dea890965ac9e63';

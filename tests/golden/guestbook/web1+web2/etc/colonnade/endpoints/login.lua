@@ -114,7 +114,8 @@ core.register_action("login", { "tcp-req" }, function(txn)
     if not password then
         return
     end
-    local user = asked.user or ""
+    -- `colonnade exec` asks for the app's reserve role while the app has no connection left.
+    local user, suffixes = (asked.user or ""):gsub("%-reserve$", "")
     local login = LOGINS[txn.sc:hex(txn.c:sha2(user .. ":" .. password:match("^[^\0]*"), 256)):lower()]
     if not login then
         return refuse(txn, "28P01", 'password authentication failed for user "' .. user .. '"')
@@ -123,7 +124,8 @@ core.register_action("login", { "tcp-req" }, function(txn)
     if database ~= login.app and database ~= login.app .. "_replica" then
         return refuse(txn, "3D000", 'database "' .. database .. '" does not exist; this app has "' .. login.app .. '"')
     end
-    txn.req:prepend(message("", version .. "user\0" .. login.app .. "\0database\0" .. login.app .. "\0" .. others .. "\0"))
+    local role = suffixes == 1 and login.app .. "-reserve" or login.app
+    txn.req:prepend(message("", version .. "user\0" .. role .. "\0database\0" .. login.app .. "\0" .. others .. "\0"))
     txn:set_var("txn.app", login.app)
     txn:set_var("txn.login", login.name)
     if database ~= login.app then
@@ -140,7 +142,8 @@ core.register_action("name_limit", { "tcp-res" }, function(txn)
     local body, size, kind = peek(txn.res, accepted, 1)
     if kind == "E" and body:find("\0C" .. TOO_MANY .. "\0", 1, true) and body:find("for role", 1, true) then
         local app = txn:get_var("txn.app")
-        local text = 'too many connections for role "%s": raise connections in [apps.%s.database], or open fewer'
+        local text = 'too many connections for role "%s": see what holds them with colonnade top, '
+            .. "or raise connections in [apps.%s.database]"
         txn.res:set(fatal(TOO_MANY, text:format(app, app)), accepted, size)
     end
 end)
