@@ -121,7 +121,9 @@ def _clients(title: str, clients: Iterable[ClientSums]) -> Iterator[str]:
 
 def _locks(top: Top, rows: int | None) -> Iterator[str]:
     yield "waiting for a lock now" if top.locks else "no query waits for a lock now"
-    for wait in top.locks[:rows]:
+    # Each query in a queue for one row waits for all queries before it.
+    waits = {(wait.server, wait.pid): wait for wait in top.locks}
+    for wait in list(waits.values())[:rows]:
         yield f"  {wait.pid} on {wait.server}, for {wait.seconds:.0f} s: {_one_line(wait.query)}"
         yield f"    behind {wait.holder_pid}, {wait.holder_state}: {_one_line(wait.holder_query)}"
 
