@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from colonnade.model.document_versions import from_fields
 from colonnade.model.layout import Facts
 from colonnade.model.site import Role, Server
+from colonnade.onhost.lib.live_record import Report
 
 if TYPE_CHECKING:
     from colonnade.onhost.steps.app_survey import LiveApp
@@ -42,6 +43,11 @@ class Actual:
     """Which files of model/recovery.py it has."""
     provided: frozenset[str] = field(default=frozenset(), repr=False)
     """The virtual and former names that its packages provide."""
+    records: Mapping[str, Report] = field(default_factory=dict)
+    """What it has recorded of each app's live release."""
+
+    def report(self, app: str) -> Report:
+        return self.records.get(app, Report(self.releases.get(app, "")))
 
 
 def from_answer(answer: ServerState) -> Actual:
@@ -56,6 +62,7 @@ def from_answer(answer: ServerState) -> Actual:
         users=frozenset(answer["users"]),
         servers=tuple(_server(entry) for entry in answer["servers"]),
         releases=answer["releases"],
+        records={app: Report(*values) for app, values in answer.get("records", {}).items()},
         apps=answer["apps"],
         markers=frozenset(answer.get("markers", ())),
         ports={int(port): (holder[0], int(holder[1])) for port, holder in answer["ports"].items()},

@@ -48,7 +48,7 @@ class Bench:
 
     def write_settings(self) -> None:
         """Does what `apply` does before it rolls out a generation. These servers have no certificates."""
-        for server in self.layout.with_role(Role.APP):
+        for server in (server for server in self.layout.with_role(Role.APP) if server.name not in self.world.away):
             for file in settings_files(self.layout, server, self.app):
                 path = Path(file.path.replace(APPLIED, f"{self.world.machines[server.name].folder}/applied"))
                 if path.parent.exists():

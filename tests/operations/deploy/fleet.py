@@ -20,9 +20,11 @@ from typing import Any, cast
 
 import pytest
 
+from colonnade.apply.new_servers.execute import pack_script, unpack_script
 from colonnade.components.local_proxy import GATE_HEADER
 from colonnade.components.shared.generations import PLAIN
 from colonnade.model.drain import HOLD_SECONDS, Drain
+from colonnade.model.plan import CopyRelease
 from colonnade.model.site import Server
 from colonnade.observe.https import Answer
 from colonnade.onhost.lib import answers as lib_answers
@@ -33,6 +35,7 @@ from colonnade.onhost.steps import (
     candidates,
     collect,
     generations,
+    held,
     in_use,
     layers,
     migrate,
@@ -127,9 +130,16 @@ class World:
 
     def run_leases(self, server: str) -> None:
         machine, checked = self.machines[server], set(self.machines[server].checked)
-        if any(machine.folder.glob("leases/*")):
-            self.run(server, generations.withdraw_candidate, "web")
+        for lease in sorted(machine.folder.glob("leases/*")):
+            self.run(server, generations.withdraw_candidate, lease.stem.removeprefix(candidates.LEASE_PREFIX))
         machine.checked = checked
+
+    async def copy_release(self, fleet: Fleet, server: str, step: CopyRelease, what: str) -> None:
+        """Runs the real scripts, without their wait for the disk."""
+        self.step(f"{server}: copy")
+        source, target = (str(self.machines[name].folder / step["app"]) for name in (step["source"], server))
+        give, take = pack_script(source, step["release"], step["parts"]), unpack_script(target, step["release"], ":")
+        subprocess.run(["sh", "-c", f"sync() {{ :; }}; ({give}\n) | ({take}\n)"], check=True)  # noqa: ASYNC221
 
     def disconnect(self) -> None:
         """Ends the agents of the operator."""
@@ -160,13 +170,13 @@ class World:
             and not any((machine.root / "deploy.json").exists() for machine in self.machines.values())
         )
 
-    def answer(self, worker: str, path: str) -> Answer:
+    def answer(self, worker: str, path: str, app: str = "web") -> Answer:
         """Of a worker by the real path."""
         server, _, number = worker.removesuffix(PLAIN).rpartition("-")
         machine = self.machines[server]
-        state, _ = machine.units.get(f"colonnade-web@{number}.service", ["inactive", 0])
+        state, _ = machine.units.get(f"colonnade-{app}@{number}.service", ["inactive", 0])
         by = {GATE_HEADER.lower(): worker if state == "active" else "another"}
-        here = machine.root / f"workers/{number}/app"
+        here = machine.folder / app / f"workers/{number}/app"
         if path == "/":
             return Answer(500 if (here / "broken-page").exists() else 200, by)
         machine.asked += (here / "tires").exists()
@@ -224,6 +234,7 @@ class FakeRemote:
         with self.world.patch.context() as patch:
             patch.setattr(app_settings, "APPLIED", str(self.machine.folder / "applied"))
             patch.setattr(app_units, "UNITS", str(self.machine.folder / "units"))
+            patch.setattr(held, "FOLDER", str(self.machine.folder / "missed"))
             patch.setattr(in_use, "PROCESSES", str(self.machine.folder / "proc"))
             patch.setattr(survey, "ROOT", str(self.machine.folder))
             patch.setattr(lib_answers, "reply", said.append)
@@ -273,13 +284,15 @@ def world(servers: Iterable[Server], folder: Path, patch: pytest.MonkeyPatch) ->
     machines = {}
     for server in servers:
         machines[server.name] = Machine(server, folder / server.name)
-        for made_by_apply in ("web/releases", "web/workers", "applied/web.units", "units"):
+        for made_by_apply in ("web/releases", "web/workers", "applied/web.units", "units", "missed"):
             (folder / server.name / made_by_apply).mkdir(parents=True)
     world = World(machines, patch)
     _replace_drains(world, patch)
+    patch.setattr(server_steps, "copy_release", world.copy_release)
 
     async def send(route: Route, requests: Iterable[tuple[str, Mapping[str, str]]], within: float) -> list[Answer]:
-        return [world.answer(headers[GATE_HEADER].partition(":")[2], path) for path, headers in requests]
+        app = "api" if route._host.startswith("api.") else "web"
+        return [world.answer(headers[GATE_HEADER].partition(":")[2], path, app) for path, headers in requests]
 
     # The agent's program is in this process already; tests/onhost sends it.
     patch.setattr(agent, "_source", lambda name: "")

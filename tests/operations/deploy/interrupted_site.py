@@ -103,7 +103,8 @@ class Site(Bench):
     def running(self, server: str) -> dict[str, tuple[str, ...]]:
         """Returns the release and the settings of each worker and process that runs."""
         machine = self.world.machines[server]
-        units = (unit for unit in machine.units if "@" in unit and machine.state(unit) == "active")
+        of_app = (unit for unit in machine.units if unit.startswith(f"colonnade-{self.app.name}"))
+        units = (unit for unit in of_app if "@" in unit and machine.state(unit) == "active")
         return {unit: generation_of(machine.unit_file(unit)) for unit in units}
 
     def reached(self) -> list[set[tuple[str, str]]]:

@@ -199,11 +199,12 @@ class Machine:
     def _end(self, command: list[str]) -> None:
         """What end-workers does, at once; not at all while there are streams."""
         names = command[command.index("no-code") + 1 :]
+        app = "api" if any(word.startswith("--unit=colonnade-end-api") for word in command) else "web"
         self.ended.append(names[0])
         for name in () if self.streams else names:
-            self._stop(f"colonnade-web@{name}.service")
+            self._stop(f"colonnade-{app}@{name}.service")
             for path in (name, f"{name}.settings", f"{name}.retired"):
-                (self.root / "workers" / path).unlink(missing_ok=True)
+                (self.folder / app / "workers" / path).unlink(missing_ok=True)
 
     def generation(self, name: str) -> str:
         """The release that a worker serves, when it does."""

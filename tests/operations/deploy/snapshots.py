@@ -19,7 +19,7 @@ FOLDER = None
 NOT_RUNNING = re.compile("/(layers|releases|metrics)/")
 # Times of day, and the random name of a command that has ended. They differ in each run, and decide nothing.
 ONE_RUN_FILES = re.compile(r"/(history.jsonl|deploy.json|schedules/\w+|(candidate|approved)-\d)$")
-OF_ONE_RUN = re.compile(rb'"(at|since)": "[^"]*"|SCHEDULED_SINCE=.*|^[0-9a-f]{16} ')
+OF_ONE_RUN = re.compile(rb'"(at|since)": "[^"]*"|"ended": [0-9.]*|SCHEDULED_SINCE=.*|^[0-9a-f]{16} ')
 
 
 @dataclass(frozen=True)

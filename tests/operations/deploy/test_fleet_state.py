@@ -14,10 +14,8 @@ from colonnade.operations.deploy.fleet_state import (
     ServerAppState,
     Slot,
     Worker,
-    irreversible_since,
-    last_live,
-    previous,
 )
+from colonnade.operations.deploy.history import irreversible_since, last_live, previous
 
 NOTHING: dict[str, Any] = {}
 
@@ -77,9 +75,10 @@ def test_which_workers_get_the_next_release() -> None:
     assert chosen("next", old, new) == 1
 
 
-def test_live_is_what_most_have_or_what_an_unfinished_deploy_began_with() -> None:
-    state = AppState((standing("app1", "new", "new"), standing("app2", "old", "old"), standing("app3", "old", "old")))
-    assert state.live == "old"
+def test_live_is_what_the_record_names_or_what_an_unfinished_deploy_began_with() -> None:
+    history = (change("old", 12, 1), change("new", 9, 2))
+    returned = [standing(name, "old", "old", history=history[:1]) for name in ("app1", "app2")]
+    assert AppState((*returned, standing("app3", "new", "new", history=history))).live == "new"
     intent = Intent("new", "old", "me", "2026-01-01T00:00:00Z")
     half = AppState((standing("app1", "new", "new", intent=intent), standing("app2", "new", "old")))
     assert half.live == "old"

@@ -34,6 +34,7 @@ def test_rollback_to_what_is_not_kept(bench: Bench) -> None:
         f"0123456789ab: no app server has this release; nothing was changed\n  try: one that all of them keep: {first}"
     )
     shutil.rmtree(bench.world.machines["app2"].root / "releases" / first)
+    bench.world.machines["app2"].python = "3.14"
     with pytest.raises(UserError) as caught:
         bench.rollback(first)
     assert str(caught.value) == f"{first}: this release is only on app1; nothing was changed\n  try: colonnade deploy"

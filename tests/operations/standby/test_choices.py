@@ -3,7 +3,8 @@
 import pytest
 
 from colonnade.errors import UserError
-from colonnade.operations.standby.choices import first_saved, lacks_segment, most_advanced
+from colonnade.operations.deploy.release_terms import first_saved
+from colonnade.operations.standby.choices import lacks_segment, most_advanced
 from colonnade.operations.standby.following import require_same_database
 
 

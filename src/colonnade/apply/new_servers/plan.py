@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterator, Mapping
 
 from colonnade.components import discover
@@ -11,16 +10,18 @@ from colonnade.model.app import App
 from colonnade.model.layout import Facts
 from colonnade.model.plan import RELEASE, Change, CopyRelease, CopyStateFiles
 from colonnade.model.site import Role, Site
+from colonnade.onhost.lib.live_record import behind, live_value
 
 # By role: what of a release its servers have, and its name in a plan. A web server has no use for code.
+# An app's folder links to the static files that `collect` has made.
 PARTS = {
     Role.WEB: (("static",), "static files of release"),
-    Role.APP: (("app", "site", "python", "root", "migrate.log", "runtime.*"), "release"),
+    Role.APP: (("app", "site", "python", "root", "static", "migrate.log", "runtime.*"), "release"),
 }
 
 
 def missing_releases(site: Site, actual: Mapping[str, Actual]) -> Iterator[Change]:
-    """A change for each role of each server without any release, where another server of the role has one.
+    """Yields a change for each role of each server that is new or behind, if another server has the live release.
 
     An app server with a Python that no other has gets its release by the next deploy.
     """
@@ -29,6 +30,8 @@ def missing_releases(site: Site, actual: Mapping[str, Actual]) -> Iterator[Chang
         for number, (server, what, step) in enumerate(copies, 1):
             # After an interruption, a server with a current release would count as complete.
             step["more_follows"] = any(later == server for later, _, _ in copies[number:])
+            # An app server that is behind makes the release current with its new generation.
+            step["more_follows"] |= site.by_name[server].has(Role.APP) and app.name in actual[server].releases
             yield Change(server, RELEASE, "ship", what, step=step)
 
 
@@ -49,16 +52,17 @@ def _has_component(actual: Actual, component: str) -> bool:
 
 def _missing(site: Site, app: App, role: Role, actual: Mapping[str, Actual]) -> Iterator[tuple[str, str, CopyRelease]]:
     """Yield each server of the role that lacks the app's release, the line for the plan, and the step."""
-    release_on = {s.name: actual[s.name].releases.get(app.name, "") for s in site.with_role(role) if s.name in actual}
-    live = Counter(release for release in release_on.values() if release).most_common(1)
-    for name, release in release_on.items():
-        if live and not release:
-            others = (other for other, theirs in release_on.items() if theirs == live[0][0])
-            fitting = (o for o in others if role != Role.APP or _can_copy(app, actual[o].facts, actual[name].facts))
+    reports = {s.name: actual[s.name].report(app.name) for s in site.with_role(role) if s.name in actual}
+    live, late = live_value(reports.values()), behind(reports)
+    for name, report in reports.items():
+        if live and (not report.runs or name in late):
+            others = (other for other in reports if reports[other].runs == live)
+            needs_code = role == Role.APP or (name in late and site.by_name[name].has(Role.APP))
+            fitting = (o for o in others if not needs_code or _can_copy(app, actual[o].facts, actual[name].facts))
             if source := next(fitting, None):
                 parts, what = PARTS[role]
-                step = CopyRelease(op="ship", source=source, app=app.name, release=live[0][0], parts=parts)
-                yield name, f"{what} {live[0][0]} of {app.name}, as on {source}", step
+                step = CopyRelease(op="ship", source=source, app=app.name, release=live, parts=parts)
+                yield name, f"{what} {live} of {app.name}, as on {source}", step
 
 
 def _can_copy(app: App, source: Facts, target: Facts) -> bool:

@@ -5,7 +5,9 @@ from __future__ import annotations
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from colonnade.operations.deploy.fleet_state import AppState, last_live
+from colonnade.onhost.lib.live_record import SETTINGS
+from colonnade.operations.deploy.fleet_state import AppState
+from colonnade.operations.deploy.history import last_live
 
 VERSION = 1
 COLUMNS = "{:<14}{:<22}{:<24}{:<18}{}"
@@ -66,5 +68,5 @@ def as_document(app: str, app_state: AppState) -> dict[str, Any]:
         "app": app,
         "releases": [asdict(row) for row in listed(app_state)],
         "unfinished": app_state.intent.document() if app_state.intent else None,
-        "history": list(app_state.history),
+        "history": [line for line in app_state.history if SETTINGS not in line],
     }

@@ -22,6 +22,7 @@ from colonnade.onhost.steps.app_settings import (
 )
 from colonnade.onhost.steps.app_units import Generation, at_work, is_at_work
 from colonnade.onhost.steps.candidates import read_candidate
+from colonnade.onhost.steps.held import is_held
 from colonnade.onhost.steps.older_defaults import exits_path, failed_exits
 from colonnade.onhost.steps.release_state import (
     described,
@@ -63,6 +64,7 @@ class Survey(TypedDict):
     A job's timer that was stopped is among them.
     """
     has_candidate: NotRequired[bool]
+    is_held: NotRequired[bool]
     live: NotRequired[Settings | None]
     applied: NotRequired[Settings | None]
     intent: Document | None
@@ -95,6 +97,7 @@ def survey(app: str, generations: Sequence[Sequence[str]], processes: Sequence[s
         "generations": [_slot(app, slot) for slot in range(len(generations))],
         "processes": _states(app, processes, current) if is_older(app) else _processes(app),
         "has_candidate": read_candidate(app) is not None,
+        "is_held": is_held(app),
         "live": describe_settings(app, live, folder_of(app, live)),
         "applied": describe_settings(app, applied_name(app), app_settings.APPLIED),
         "intent": loaded(f"{root}/deploy.json"),

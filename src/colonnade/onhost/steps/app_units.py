@@ -13,6 +13,7 @@ from colonnade.onhost.lib.systemd import shown_by_systemd
 from colonnade.onhost.lib.unit_names import parse_unit, template_name
 from colonnade.onhost.steps.app_settings import pinned, template_of
 from colonnade.onhost.steps.candidates import mark_of
+from colonnade.onhost.steps.held import hold_mark
 from colonnade.onhost.steps.release_state import discard, link, root_of, text
 
 UNITS = "/etc/systemd/system"
@@ -35,6 +36,8 @@ def write_unit(app: str, generation: Generation, unit: str, lines: Iterable[str]
     body = pinned(app, template.partition("\n")[2], generation.release, generation.settings)
     body = with_own_python(body, f"{root_of(app)}/releases/{generation.release}")
     body = body.replace("COLONNADE_WORKER=%i", f"COLONNADE_WORKER={number}")
+    if unit.endswith(".service"):
+        lines = (*lines, f"ConditionPathExists=!{hold_mark(app, generation.release, generation.settings)}")
     content = FIRST_LINE.format(app=app) + body.replace("[Unit]\n", "[Unit]\n" + "".join(f"{x}\n" for x in lines), 1)
     if text(f"{UNITS}/{unit}") != content.strip():
         write_atomically(f"{UNITS}/{unit}", content)

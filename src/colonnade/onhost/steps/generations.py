@@ -14,7 +14,7 @@ from contextlib import suppress
 
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
-from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.files import remove, write_atomically
 from colonnade.onhost.lib.generation_phases import Event, Phase, next_phase
 from colonnade.onhost.lib.unit_names import slot_of
 from colonnade.onhost.steps import background, workers
@@ -35,6 +35,7 @@ from colonnade.onhost.steps.candidates import (
     record_phase,
     renew_lease,
 )
+from colonnade.onhost.steps.held import hold_mark
 from colonnade.onhost.steps.pausing import measure_pause
 from colonnade.onhost.steps.release import point
 from colonnade.onhost.steps.release_state import discard, link, one_at_a_time, root_of
@@ -194,6 +195,8 @@ def _place(app: str, release: str, names: Sequence[str], fresh: bool, settings: 
     has_settings = release and not is_older(app)
     chosen = choose_settings(app, release, settings) if has_settings else ""
     generation = Generation(slot_of(names[0]), release, chosen)
+    # A rollback may return to the generation that this server holds.
+    remove(hold_mark(app, release, chosen))
     wanted = workers.expected_workers(app, generation) if chosen else names if release else ()
     if chosen and index_of(app, chosen).get("has_disk"):
         # Its worker cannot start beside another, and one that is killed may leave the disk's data half written.

@@ -15,10 +15,12 @@ from colonnade.onhost.lib.answers import Document
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import text_or_empty
 from colonnade.onhost.lib.hashes import describe
+from colonnade.onhost.lib.live_record import RELEASE, Report, report_of
 from colonnade.onhost.lib.manifest import UNCONFIRMED, load_manifest
 from colonnade.onhost.lib.systemd import unit_states
 from colonnade.onhost.steps.app_survey import LiveApp, live_apps
 from colonnade.onhost.steps.older_apps import older_apps
+from colonnade.onhost.steps.release_state import history
 
 RELEASES = "/srv/colonnade"
 POSTGRES_RECORD = "/etc/colonnade/postgresql-version"
@@ -57,6 +59,7 @@ class ServerState(TypedDict):
     facts: MeasuredFacts
     servers: list[Document]
     releases: dict[str, str]
+    records: dict[str, Report]
     apps: dict[str, LiveApp]
     markers: list[str]
     manifest: Document
@@ -78,6 +81,7 @@ def read_server(address: str, public: Sequence[str], markers: Sequence[str] = ()
         "facts": facts(address, public, manifest),
         "servers": manifest["servers"],
         "releases": releases(),
+        "records": {app: report_of(history(f"{RELEASES}/{app}"), RELEASE, runs) for app, runs in releases().items()},
         "apps": live_apps(),
         "markers": [path for path in markers if os.path.exists(path)],
         "manifest": manifest,

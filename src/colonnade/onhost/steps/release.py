@@ -8,12 +8,14 @@ from __future__ import annotations
 
 import json
 import os
+import time
 from collections.abc import Mapping
 from contextlib import suppress
 
 from colonnade.onhost.lib.answers import Document, Failed
 from colonnade.onhost.lib.document_versions import stamp
 from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.live_record import RESULTS, lines_of
 from colonnade.onhost.lib.metrics import Sample, path_of, write_metrics
 from colonnade.onhost.steps.layers import TERMINFO, USER_BASE, VENV, require_usable_as
 from colonnade.onhost.steps.release_state import discard, history, link, one_at_a_time, root_of
@@ -90,6 +92,9 @@ def write_intent(app: str, intent: Document | None) -> None:
 @one_at_a_time()
 def mark_migrated(app: str, release: str, irreversible: bool) -> None:
     """Notes that a server has run the release's migration for the whole site."""
+    # A server that is behind may lack the release.
+    if not os.path.isdir(f"{root_of(app)}/releases/{release}"):
+        return
     for name in ("migrated", *(["irreversible"] if irreversible else [])):
         write_atomically(f"{root_of(app)}/releases/{release}/{name}", b"")
 
@@ -112,6 +117,10 @@ def forget_all_migrations(app: str) -> None:
 
 @one_at_a_time()
 def add_to_history(app: str, line: Document) -> None:
+    """Adds a line, which ends now by this server's clock. The last lines that say what is live never drop out."""
     root = root_of(app)
-    entries = [*history(root)[-HISTORY:], stamp("history.jsonl", line)]
+    lines = history(root)
+    in_force = [last for part in RESULTS for last in lines_of(lines, part)[-1:]]
+    older = [entry for entry in lines[:-HISTORY] if entry in in_force]
+    entries = [*older, *lines[-HISTORY:], stamp("history.jsonl", {"ended": time.time(), **line})]
     write_atomically(f"{root}/history.jsonl", "".join(f"{json.dumps(entry)}\n" for entry in entries), 0o600)

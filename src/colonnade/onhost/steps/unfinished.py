@@ -30,6 +30,14 @@ def attend(app: str) -> None:
             ATTENDED[path] = exclusive(path, 0.1)
 
 
+def is_attended(app: str) -> bool:
+    try:
+        exclusive(attendance_lock(app), 0).close()
+    except BlockingIOError:
+        return True
+    return False
+
+
 @one_at_a_time()
 def mark_unfinished(app: str, change: str) -> None:
     attend(app)

@@ -54,6 +54,7 @@ async def deploy(
     ask: bool = False,
     offer: bool = False,
     agreed: Collection[StepBack] = (),
+    migrated: Collection[App] = (),
     on_differences: OnDifferences = silent,
     on_live: Callable[[Deployed], None] = silent,
 ) -> None:
@@ -62,6 +63,7 @@ async def deploy(
     A release gets the live settings, or with `applied` those that an `apply` has just left on the servers.
     With `ask`, the operator has to confirm a deploy from a checkout that lacks the live commit, unless that
     step is `agreed`. With `offer`, changed settings raise SettingsDiffer, unless such a step needs the one question.
+    The databases of the apps in `migrated` have their release's migration, and perhaps later migrations.
     """
     started, site, built = perf_counter(), deployer.site, list(built)
     async with open_apps(deployer, "deploy", [app for app, _ in built], reachable) as all_releases:
@@ -87,7 +89,15 @@ async def deploy(
             fleet = releases.servers.fleet
             async with recorded_run(site, fleet, "deploy", f"release {bundle.release}", app=app.name) as run:
                 sending = deployer.operator.transfer_progress()
-                live = await make_live(releases, bundle, sending, again=again, applied=applied, surveyed=recent)
+                live = await make_live(
+                    releases,
+                    bundle,
+                    sending,
+                    again=again,
+                    applied=applied,
+                    migrate=app not in migrated,
+                    surveyed=recent,
+                )
                 recent = None
                 run.subject = f"release {live}" if live else "its release was live already"
             seconds = round(perf_counter() - started, 1)
@@ -130,22 +140,24 @@ async def make_live(
     *,
     again: bool = False,
     applied: bool = False,
+    migrate: bool = True,
     surveyed: AppState | None = None,
 ) -> str | None:
     """Sends, migrates and rolls out one release, and returns its name. Returns None if it was live already.
 
     With `again`, what is live already becomes a new release.
     """
-    state = await releases.settle_unfinished(will_migrate=True, surveyed=surveyed)
+    state = await releases.settle_unfinished(will_migrate=migrate, surveyed=surveyed)
     if state.complete(bundle.release, applied=applied):
         if not again:
             return None
         bundle = replace(bundle, release=secrets.token_hex(6))
     record = await releases.ship(bundle, state, sending, again=again)
-    async with releases.intend(state, "deploy", record) as intent:
-        app, first = releases.servers.app, releases.servers.apps[0].name
+    async with releases.intend(state, "deploy", record, () if applied else state.with_old_settings) as intent:
+        app, first = releases.servers.app, state.in_order[0].server.name
         settings = state.generations(bundle.release, app.runtime, applied=applied)[first].settings
-        record["irreversible"] = await Migration(releases.servers, releases.log, settings).run(state, intent)
+        if migrate:
+            record["irreversible"] = await Migration(releases.servers, releases.log, settings).run(state, intent)
         checks = Checks(app.start, app.canary if intent.base else 0, judge_pages=True, judge_processes=True)
         if intent.base and (applied or intent.base != intent.target):
             checks = replace(checks, watch=app.watch)

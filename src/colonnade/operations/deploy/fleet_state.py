@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass
-from datetime import datetime
 from functools import partial
 from typing import Any, NamedTuple
 
 from colonnade.model.app import App
 from colonnade.model.document_versions import from_fields, read_document
 from colonnade.model.site import Role, Server
+from colonnade.onhost.lib.live_record import RELEASE, SETTINGS, Report, behind, live_value, report_of, settings_digest
 from colonnade.onhost.steps.app_settings import Settings, fits
 from colonnade.onhost.steps.app_survey import Survey, Units
+from colonnade.operations.deploy.history import latest_first
 
 RUNNING = ("active", "waiting", "paused", "standby")
 
@@ -95,6 +95,12 @@ class ServerAppState:
     applied: Settings | None = None
     has_candidate: bool = False
     """One of its generations has not been approved, and ends with its lease."""
+    is_held: bool = False
+    """It is behind, and keeps the generation that has taken over from running."""
+
+    def report(self, part: str) -> Report:
+        settings = settings_digest(self.live["fingerprints"]) if self.live else ""
+        return report_of(self.history, part, self.current if part == RELEASE else settings)
 
     def settings_for(self, runtime: str | None, *, applied: bool = False) -> Settings | None:
         """Returns the live settings. Returns the applied settings if asked to, or if only they fit the runtime."""
@@ -165,6 +171,7 @@ def from_answer(server: Server, answer: Survey) -> ServerAppState:
         answer.get("live"),
         answer.get("applied"),
         answer.get("has_candidate", False),
+        answer.get("is_held", False),
     )
 
 
@@ -205,11 +212,37 @@ class AppState:
 
     @property
     def live(self) -> str:
-        """What most app servers have as current; what was live before an unfinished deploy."""
-        if self.intent:
-            return self.intent.base
-        counted = Counter(state.current for state in self.with_release(Role.APP) if state.current)
-        return next((release for release, _ in counted.most_common(1)), "")
+        """The release that the record names. During an unfinished deploy that is the release before."""
+        intent, reports = self.intent, [state.report(RELEASE) for state in self.all]
+        recorded = {(report.number, report.recorded) for report in reports if report.number}
+        if intent and (intent.number, intent.target) not in recorded:
+            return intent.base
+        return live_value(reports)
+
+    def reports(self, part: str) -> dict[str, Report]:
+        return {state.server.name: state.report(part) for state in self.with_release(Role.APP)}
+
+    @property
+    def in_order(self) -> list[ServerAppState]:
+        """The app servers. Those that are behind come last, so that they neither migrate nor are the canary."""
+        late = {*behind(self.reports(RELEASE)), *behind(self.reports(SETTINGS))}
+        return sorted(self.with_release(Role.APP), key=lambda state: state.server.name in late)
+
+    @property
+    def with_old_settings(self) -> list[str]:
+        """The app servers that have missed settings, provided that another server has workers."""
+        late = behind(self.reports(SETTINGS))
+        others = (state for state in self.with_release(Role.APP) if state.server.name not in late)
+        return late if any(state.live and state.live["workers"] for state in others) else []
+
+    def bases(self, base: str) -> dict[str, Generation]:
+        """Returns what each server goes back to: `base`, or what it ran if it has missed that release."""
+        late, bases = behind(self.reports(RELEASE)), {}
+        for state in self.all:
+            has_missed = state.server.name in late or base not in state.releases
+            release = state.current if base and state.current and has_missed else base
+            bases[state.server.name] = state.generation_of(release)
+        return bases
 
     def generations(self, release: str, runtime: str | None = None, *, applied: bool = False) -> dict[str, Generation]:
         """Returns the release's generation for each app server."""
@@ -230,10 +263,14 @@ class AppState:
 
     @property
     def kept(self) -> dict[str, Mapping[str, Any]]:
-        """Releases that every app server still has, with what is known of them."""
+        """Releases that every app server has, or that were live and some have, with what is known of them."""
         apps = self.with_release(Role.APP)
-        names = set.intersection(*(set(state.releases) for state in apps)) if apps else set[str]()
-        return {name: _merged(state.releases[name] for state in apps) for name in sorted(names)}
+        were_live, kept = set(latest_first(self.history)), {}
+        for name in sorted({name for state in apps for name in state.releases}):
+            records = [state.releases[name] for state in apps if name in state.releases]
+            if name in were_live or len(records) == len(apps):
+                kept[name] = _merged(records)
+        return kept
 
     def migrated(self, release: str) -> bool:
         return any(state.releases.get(release, {}).get("migrated") for state in self.all)
@@ -253,8 +290,7 @@ class AppState:
         """Returns whether a deploy runs `migrate`. An older mark proves nothing: users can undo a migration."""
         if self.intent:
             return not self.migrated_by_unfinished(release)
-        is_live = next(_latest_first(self.history), "") == release
-        return not (is_live and self.migrated(release))
+        return not (self.live == release and self.migrated(release))
 
     def irreversible(self, release: str) -> bool:
         return any(state.releases.get(release, {}).get("irreversible") for state in self.all)
@@ -279,7 +315,7 @@ def _place_for(
     line: Mapping[str, Any], following: Sequence[Mapping[str, Any]], lines: Sequence[Mapping[str, Any]]
 ) -> int:
     """Returns the place of the first line with a higher number, or that follows this line on its own server."""
-    later = (place for place, known in enumerate(lines) if _number(known) > _number(line) or known in following)
+    later = (place for place, known in enumerate(lines) if _number(known) > _number(line) or _has(following, known))
     return next(later, len(lines))
 
 
@@ -307,50 +343,3 @@ def _merged(records: Iterable[Mapping[str, Any]]) -> Mapping[str, Any]:
         for key, value in record.items():
             result[key] = value or result.get(key, value)
     return result
-
-
-def previous(history: Iterable[Mapping[str, Any]], live: str, kept: Iterable[str]) -> str | None:
-    """Returns the kept release that was live last before the live release."""
-    other_releases = set(kept) - {live}
-    return next((name for name in _latest_first(history) if name in other_releases), None)
-
-
-def rollback_from(history: Iterable[Mapping[str, Any]], release: str) -> Mapping[str, Any] | None:
-    """Returns the line of the rollback that left the release, unless the release has been live again since."""
-    live = [line for line in history if line["result"] == "live"]
-    for line in live[::-1]:
-        if line["release"] == release:
-            return None
-        if line.get("verb") == "rollback" and line.get("from") == release:
-            return line
-    return None
-
-
-def live_at(history: Iterable[Mapping[str, Any]], moment: datetime) -> str:
-    """Returns the release that was live at a moment. Returns nothing if none was, or if the servers do not remember."""
-    text = f"{moment:%Y-%m-%dT%H:%M:%SZ}"
-    earlier = (str(line["release"]) for line in history if line["result"] == "live" and line["at"] <= text)
-    return next(iter(reversed(tuple(earlier))), "")
-
-
-def last_live(history: Iterable[Mapping[str, Any]], kept: Iterable[str]) -> list[str]:
-    """Sorts the kept releases by when they were live, the latest first. Releases that never were live come last."""
-    releases = list(kept)
-    ranked = [name for name in _latest_first(history) if name in releases]
-    return [*ranked, *(name for name in releases if name not in ranked)]
-
-
-def irreversible_since(history: Iterable[Mapping[str, Any]], release: str) -> list[str]:
-    """Returns the releases whose migration said that there is no way back, since this release was last live."""
-    releases: list[str] = []
-    for line in reversed(tuple(history)):
-        if line["release"] == release and line["result"] == "live":
-            break
-        if line.get("irreversible"):
-            releases.append(str(line["release"]))
-    return releases
-
-
-def _latest_first(history: Iterable[Mapping[str, Any]]) -> Iterator[str]:
-    lines = reversed(tuple(history))
-    return iter(dict.fromkeys(str(line["release"]) for line in lines if line["result"] == "live"))

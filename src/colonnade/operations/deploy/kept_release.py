@@ -12,11 +12,13 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.components.pgbackrest.api import KEEP
+from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.errors import UserError
 from colonnade.onhost.steps.layers import FOLDER, KEY
 from colonnade.operations.deploy.build.archive import extract
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.build.layer import Layer, layer_from_entries
+from colonnade.operations.deploy.release_terms import first_saved
 from colonnade.remote.connection import KeyRemote, Remote
 
 LAYER = ("kind", "name", "entries", "python", "machine")
@@ -104,6 +106,13 @@ class ReleaseStore:
             return await self.remote.run_step(f"keep {verb}", name, source)
         words = f"{self.keep} {verb} {name}".rstrip()
         return await (self.remote.feed(words, b"", source, lambda size: None) if source else self.remote.run(words))
+
+
+async def read_saved_at(remote: Remote, config: str, app: str, release: str) -> float:
+    """Returns the Unix time at which the release was saved in the folder that this pgBackRest configuration names."""
+    listing = f"{AS_POSTGRES} pgbackrest --config={config} repo-ls --output=json releases"
+    files = json.loads(await remote.require(listing, "the saved releases cannot be listed"))
+    return first_saved(app, release, {name: file["time"] for name, file in files.items() if "time" in file})
 
 
 def unneeded(app: str, names: Collection[str], releases: Collection[str]) -> set[str]:

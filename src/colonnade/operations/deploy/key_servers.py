@@ -12,6 +12,7 @@ from colonnade.errors import UserError
 from colonnade.model.deploy_key import drain_step
 from colonnade.model.drain import HOLD_SECONDS, Drain
 from colonnade.model.site import Role, Server
+from colonnade.operations.deploy.fleet_state import ServerAppState
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.remote.connection import KeyRemote, Remote, Result
 from colonnade.remote.fleet import Fleet
@@ -84,6 +85,9 @@ class KeyServers(AppServers):
 
     async def read_collected(self, server: Server) -> Result:
         return await cast(KeyRemote, self.fleet.remotes[server.name]).run_step("collected")
+
+    def can_copy(self, source: ServerAppState, target: ServerAppState) -> bool:
+        return False
 
     async def copy_static(self, release: str, source: Server, target: Server) -> None:
         problem = f"lacks the static files of {release}, and a deploy key cannot copy them; nothing was changed"

@@ -92,7 +92,7 @@ class Migration:
             return app_state.unfinished(release) and app_state.irreversible(release)
         if app_state.migrated(release):
             await self._forget_earlier_run(release)
-        server = self.servers.apps[0]
+        server = app_state.in_order[0].server
         until = time.time() + app.migrate_limit + AFTER_LIMIT
         updated = replace(intent, migrating_on=server.name, migrating_until=until)
         await self.servers.run_on(self.servers.all, write_intent, updated.document())

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import ssl
 import tempfile
-from collections.abc import AsyncIterator, Iterator, Sequence
+from collections.abc import AsyncIterator, Callable, Container, Iterator, Sequence
 from contextlib import AbstractContextManager, asynccontextmanager, contextmanager
 from dataclasses import dataclass, replace
-from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
@@ -19,22 +18,20 @@ from colonnade.onhost.steps.release import add_to_history, forget_all_migrations
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.build.cache import default_cache
 from colonnade.operations.deploy.collect_static import Collection
-from colonnade.operations.deploy.fleet_state import AppState, Intent, ServerAppState, last_live
+from colonnade.operations.deploy.fleet_state import AppState, Intent, ServerAppState
 from colonnade.operations.deploy.gate_route import Balancers
 from colonnade.operations.deploy.health_gate import HealthGate
+from colonnade.operations.deploy.history import last_live
 from colonnade.operations.deploy.leases import Leases
 from colonnade.operations.deploy.migration import Migration, MigrationUnseen
+from colonnade.operations.deploy.record_lines import now, record_settings_of
 from colonnade.operations.deploy.rolling_update import RollbackFailed, RollingUpdate
 from colonnade.operations.deploy.rollout import Checks, Goal
 from colonnade.operations.deploy.send_release import Shipment
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.deploy.server_update import ServerUpdates
-from colonnade.remote.waiting import waiting_for
+from colonnade.remote.waiting import wait_for_all, waiting_for
 from colonnade.spec.secrets.operator_key import own_name
-
-
-def now() -> str:
-    return datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 @dataclass(frozen=True)
@@ -64,7 +61,7 @@ class Releases:
                 if will_migrate:
                     raise failure
                 self.log(f"warning: {failure.where}: {failure.problem}")
-            await self._note_interrupted(state, state.intent)
+            await self._note_interrupted(await self.servers.survey(), state.intent)
             state = await self.servers.survey()
         return state
 
@@ -91,10 +88,13 @@ class Releases:
         return record
 
     @asynccontextmanager
-    async def intend(self, app_state: AppState, verb: str, record: dict[str, Any]) -> AsyncIterator[Intent]:
+    async def intend(
+        self, app_state: AppState, verb: str, record: dict[str, Any], left_out: Container[str] = ()
+    ) -> AsyncIterator[Intent]:
         """Leaves the intent on every server during the block, then records the result and prunes old releases.
 
-        The intent stays only if the deploy's end is unknown, or its way back fails.
+        The intent stays only if the deploy's end is unknown, or its way back fails. The servers that are `left_out`
+        stay behind, so they do not record that the release is live.
         """
         intent = Intent(record["release"], app_state.live, own_name(), now(), verb=verb, number=app_state.next_number)
         if verb == "deploy" and app_state.intent and app_state.migrated_by_unfinished(intent.target):
@@ -108,7 +108,8 @@ class Releases:
             is_unfinished = isinstance(failure, RollbackFailed | MigrationUnseen)
             await self._record_failure({**record, **line, "result": result}, finished=not is_unfinished)
             raise
-        await self.servers.run_on(self.servers.all, add_to_history, {**record, **line, "result": "live"})
+        changed = [server for server in self.servers.all if server.name not in left_out]
+        await self.servers.run_on(changed, add_to_history, {**record, **line, "result": "live"})
         await self.servers.run_on(self.servers.all, write_intent, None)
         await self._prune(app_state, record["release"])
 
@@ -117,17 +118,22 @@ class Releases:
     ) -> None:
         """Makes the intent's release live. Web servers first serve the static files of both releases."""
         target = app_state.generations(intent.target, self.servers.app.runtime, applied=applied)
-        states = app_state.with_release(Role.APP)
-        goal = Goal(target, app_state.generations(intent.base))
+        left_out = () if applied else app_state.with_old_settings
+        for name in left_out:
+            self.log(f"warning: {name} has missed new settings, so it stays behind until: colonnade apply")
+        states = [state for state in app_state.in_order if state.server.name not in left_out]
+        goal = Goal(target, app_state.bases(intent.base))
         update = RollingUpdate(self.updates(states, goal), checks, all_at_once=all_at_once)
         await self.servers.run_on(self.servers.webs, set_links, {"next": intent.target, "last": intent.base})
         try:
-            await update.run(states, lambda: self._point(intent.target))
+            await update.run(states, lambda: self._point(lambda web: intent.target))
         except UserError:
             if intent.base:
                 with self._logging_errors():
-                    await self._point(intent.base)
+                    await self._point(lambda web: goal.base[web.name].release)
             raise
+        if applied:
+            await record_settings_of(self.servers, states[0].server)
 
     def updates(self, states: Sequence[ServerAppState], goal: Goal) -> ServerUpdates:
         counts = (state.applied["workers"] for state in states if state.applied)
@@ -136,22 +142,24 @@ class Releases:
         gate = HealthGate(servers.layout, servers.app, context, Balancers(servers.fleet, self.log))
         return ServerUpdates(servers, gate, self.log, goal, Leases(servers))
 
-    async def _point(self, release: str) -> None:
-        """Makes the release current on servers that are only web servers. App servers did that in their turn."""
+    async def _point(self, release_of: Callable[[Server], str]) -> None:
+        """Makes a release current on servers that are only web servers. App servers did that in their turn."""
         webs = [server for server in self.servers.webs if not server.has(Role.APP)]
-        await self.servers.run_on(webs, set_links, {"current": release})
+        await wait_for_all(self.servers.on(web, set_links, {"current": release_of(web)}) for web in webs)
 
     async def migrate(self) -> None:
         """Runs the live release's migration, for a database that is older than the release."""
         state = await self.settle_unfinished()
         await self.servers.run_on(self.servers.all, forget_all_migrations)
-        async with self.intend(state, "migrate", {"release": state.live}) as intent:
+        late = [found.server.name for found in state.all if found.current != state.live]
+        async with self.intend(state, "migrate", {"release": state.live}, late) as intent:
             await Migration(self.servers, self.log).run(await self.servers.survey(), intent)
 
     async def _note_interrupted(self, app_state: AppState, intent: Intent) -> None:
         """Adds an irreversible migration to the history. It would otherwise be forgotten with its deploy."""
-        in_history = any(line["release"] == intent.target for line in app_state.history)
-        if app_state.irreversible(intent.target) and not in_history:
+        noted = {(line.get("number", 0), line["release"]) for line in app_state.history if line.get("irreversible")}
+        is_irreversible = app_state.migrated_by_unfinished(intent.target) and app_state.irreversible(intent.target)
+        if is_irreversible and (intent.number, intent.target) not in noted:
             line = {"release": intent.target, "at": now(), "who": intent.who, "verb": "deploy", "from": intent.base}
             ended = {"number": intent.number, "result": "interrupted", "irreversible": True}
             await self.servers.run_on(self.servers.all, add_to_history, {**line, **ended})

@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.site import Server, runs_on
+from colonnade.onhost.lib.live_record import RELEASE, SETTINGS, behind, live_value, settings_digest
 from colonnade.onhost.steps.in_use import prune_settings
 from colonnade.onhost.steps.unfinished import mark_finished, mark_unfinished
 from colonnade.operations.deploy.connect import open_apps
-from colonnade.operations.deploy.fleet_state import Generation, ServerAppState
+from colonnade.operations.deploy.fleet_state import AppState, Generation, ServerAppState
 from colonnade.operations.deploy.old_copies import naming_old_copies
 from colonnade.operations.deploy.process_gate import ProcessGate, ProcessWatch, require_running
+from colonnade.operations.deploy.record_lines import record_settings, record_settings_of, share_live_line
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.rolling_update import RollbackFailed, RollingUpdate
 from colonnade.operations.deploy.rollout import Checks, Goal
@@ -45,6 +47,10 @@ def _with_process(apps: Sequence[App], process: str) -> list[App]:
 async def restart_app(releases: Releases, servers: Iterable[Server], process: str = "") -> list[ServerAppState]:
     """Replaces the workers and processes on these servers, or one process. Returns the servers as they were."""
     app, states = releases.servers.app, await _with_release(releases, servers)
+    for state in (state for state in states if state.is_held):
+        releases.log(f"warning: {state.server.name} is behind, and starts {app.spec_name} only after: colonnade apply")
+    if not (states := [state for state in states if not state.is_held]):
+        return []
     if not process:
         releases.servers.require_applied(states)
     same = {state.server.name: state.generation_of(state.current) for state in states}
@@ -58,9 +64,38 @@ async def restart_app(releases: Releases, servers: Iterable[Server], process: st
 
 
 async def apply_settings(releases: Releases, servers: Iterable[Server]) -> None:
-    """Gives these servers the settings that `apply` has written there. Each keeps its release."""
-    app, states = releases.servers.app, await _with_release(releases, servers)
-    target = {state.server.name: state.generation_of(state.current, applied=True) for state in states}
+    """Gives these servers the settings that `apply` has written. A server that is behind gets the live release."""
+    chosen = {state.server for state in await _with_release(releases, servers)}
+    before = await releases.servers.survey()
+    states = [state for state in before.in_order if state.server in chosen]
+    late = behind(before.reports(SETTINGS))
+    current = [server for server in releases.servers.apps if server.name not in late]
+    if applied := states[0].applied:
+        # Beforehand, so that no interruption leaves new settings that a returning server cannot learn of.
+        await record_settings(releases.servers, before, settings_digest(applied["fingerprints"]), current)
+    try:
+        await _roll_out_settings(releases, states, _with_applied_settings(before))
+    except UserError:
+        with suppress(UserError):
+            await record_settings_of(releases.servers, current[0])
+        raise
+    await share_live_line(releases.servers, await record_settings_of(releases.servers, states[0].server))
+    await releases.servers.run_on((state.server for state in states), prune_settings)
+
+
+def _with_applied_settings(app_state: AppState) -> dict[str, Generation]:
+    reports = app_state.reports(RELEASE)
+    live, late, target = live_value(reports.values()), behind(reports), {}
+    for state in app_state.in_order:
+        catches_up = state.server.name in late and live in state.releases
+        target[state.server.name] = state.generation_of(live if catches_up else state.current, applied=True)
+    return target
+
+
+async def _roll_out_settings(
+    releases: Releases, states: Sequence[ServerAppState], target: Mapping[str, Generation]
+) -> None:
+    app = releases.servers.app
     base = {state.server.name: state.generation_of(state.current) for state in states}
 
     def describe(generation: Generation) -> str:
@@ -76,7 +111,6 @@ async def apply_settings(releases: Releases, servers: Iterable[Server]) -> None:
         problem = f"{error.problem}; {app.name} {'keeps' if is_back else 'is not healthy with'} its old settings"
         hint = f"{error.hint}. Or {hint}" if is_back and error.hint else hint
         raise UserError(error.where, problem, hint, detail=error.detail, exit_code=error.exit_code) from error
-    await releases.servers.run_on((state.server for state in states), prune_settings)
 
 
 async def _run_marked(update: RollingUpdate, states: Sequence[ServerAppState], change: str) -> None:

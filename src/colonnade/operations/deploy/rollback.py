@@ -7,9 +7,10 @@ from functools import partial
 
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
-from colonnade.model.site import Role
+from colonnade.model.site import Role, Server
 from colonnade.operations.deploy.connect import Deployer, open_apps
-from colonnade.operations.deploy.fleet_state import AppState, irreversible_since, last_live, previous
+from colonnade.operations.deploy.fleet_state import AppState
+from colonnade.operations.deploy.history import irreversible_since, last_live, previous
 from colonnade.operations.deploy.release_copies import choose_in_bucket
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.rollout import Checks
@@ -55,8 +56,8 @@ async def return_to(
 ) -> str:
     """Rolls out a kept release, by default the release before the live one, and returns its name."""
     app, state = releases.servers.app, await releases.settle_unfinished()
-    chosen = release or _release_before(app, state)
-    _require_kept(state, chosen)
+    chosen = release or _release_before(releases, state)
+    _require_kept(releases.servers, state, chosen)
     _require_runtime(app, state, chosen)
     _require_disk(app, state, chosen)
     _require_reversible(state, chosen, across)
@@ -66,9 +67,13 @@ async def return_to(
         releases.log(f"warning: release {chosen} last ran with variables that are gone: {', '.join(gone)}")
     if on_step_back and (step_back := return_of_rolled_back(state, chosen)):
         await on_step_back(step_back)
+    # The code first: with its static files alone, an app server would seem to have the release.
+    for target, sources in _sources(releases.servers, state, chosen).items():
+        releases.log(f"copying release {chosen} from {sources[0].name} to {target.name}")
+        await releases.servers.copy_code(chosen, sources[0], target)
     await _copy_missing_static_files(releases.servers, state, chosen)
     record = {"release": chosen, "revision": state.kept[chosen].get("revision")}
-    async with releases.intend(state, "rollback", record) as intent:
+    async with releases.intend(state, "rollback", record, state.with_old_settings) as intent:
         try:
             await releases.roll_out(state, intent, Checks(app.start, judge_processes=judge_processes))
         except ProcessFailedOnServer as error:
@@ -83,22 +88,41 @@ def _variables_gone(state: AppState, release: str) -> list[str]:
     return sorted({name for settings in now if settings for name in before - set(settings["variables"])})
 
 
-def _release_before(app: App, state: AppState) -> str:
+def _release_before(releases: Releases, state: AppState) -> str:
     """Returns the release that was live before this one. An unfinished deploy is undone, and a rollback finished."""
     if state.intent:
         return state.intent.target if state.intent.verb == "rollback" else state.intent.base
-    chosen = previous(state.history, state.live, state.kept)
+    chosen = previous(state.history, state.live, usable_releases(releases.servers, state))
+    if (skipped := previous(state.history, state.live, state.kept)) != chosen:
+        releases.log(f"warning: release {skipped} is skipped: some servers lack it, and this command cannot copy it")
     if chosen is None:
-        raise UserError(app.name, "there is no release to roll back to", "see colonnade releases")
+        raise UserError(releases.servers.app.name, "there is no release to roll back to", "see colonnade releases")
     return chosen
 
 
-def _require_kept(state: AppState, release: str) -> None:
-    if release in state.kept:
+def usable_releases(servers: AppServers, state: AppState) -> list[str]:
+    """Returns the releases that each app server has, or can get from another server."""
+    return [release for release in state.kept if all(_sources(servers, state, release).values())]
+
+
+def _sources(servers: AppServers, state: AppState, release: str) -> dict[Server, list[Server]]:
+    """Returns for each app server that lacks the release the servers from which it can be copied."""
+    apps = state.with_release(Role.APP)
+    holders = [holder for holder in apps if release in holder.releases]
+    return {
+        target.server: [holder.server for holder in holders if servers.can_copy(holder, target)]
+        for target in apps
+        if release not in target.releases
+    }
+
+
+def _require_kept(servers: AppServers, state: AppState, release: str) -> None:
+    usable = usable_releases(servers, state)
+    if release in usable:
         return
     holders = [own.server.name for own in state.with_release(Role.APP) if release in own.releases]
     problem = f"this release is only on {' and '.join(holders)}" if holders else "no app server has this release"
-    kept = ", ".join(last_live(state.history, state.kept))
+    kept = ", ".join(last_live(state.history, usable))
     hint = f"one that all of them keep: {kept}" if kept else "colonnade deploy"
     raise UserError(release, f"{problem}; nothing was changed", hint)
 
@@ -115,7 +139,7 @@ def _require_runtime(app: App, state: AppState, release: str) -> None:
 
 def _require_disk(app: App, state: AppState, release: str) -> None:
     """Raises UserError if the release would write into a folder that is not the disk, and lose those writes."""
-    if any(own.lacks_disk(app, release) for own in state.with_release(Role.APP)):
+    if any(own.lacks_disk(app, release) for own in state.with_release(Role.APP) if release in own.releases):
         problem = "this release was built without the disk at its present path; nothing was changed"
         raise UserError(release, problem, "check its code out, and run colonnade deploy")
 

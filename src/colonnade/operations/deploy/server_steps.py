@@ -16,6 +16,7 @@ from colonnade.apply.drain.execute import (
     without_operator_drains,
 )
 from colonnade.apply.new_servers.execute import copy_release
+from colonnade.apply.new_servers.plan import PARTS
 from colonnade.components.app.api import end_command, old_copies_script, pack_collected, process_units, unit
 from colonnade.components.local_proxy.api import worker_drains
 from colonnade.components.pgbouncer.api import RECONNECT
@@ -246,6 +247,14 @@ class AppServers:
     async def copy_static(self, release: str, source: Server, target: Server) -> None:
         step = CopyRelease(op="ship", source=source.name, app=self.app.name, release=release, parts=("static",))
         await copy_release(self.fleet, target.name, step, f"static files of release {release}")
+
+    def can_copy(self, source: ServerAppState, target: ServerAppState) -> bool:
+        """Returns whether a release can be copied from one app server to the other."""
+        return source.machine == target.machine and (self.app.image is not None or source.python == target.python)
+
+    async def copy_code(self, release: str, source: Server, target: Server) -> None:
+        step = CopyRelease(op="ship", source=source.name, app=self.app.name, release=release, parts=PARTS[Role.APP][0])
+        await copy_release(self.fleet, target.name, step, f"release {release}")
 
     async def _ask(
         self, remote: Remote, step: Callable[Concatenate[str, P], R], /, *args: P.args, **kwargs: P.kwargs

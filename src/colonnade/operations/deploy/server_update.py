@@ -62,8 +62,11 @@ class ServerUpdates:
     async def back(self, server: Server, checks: Checks) -> None:
         """Brings a server on which the target has begun back to its base."""
         await self.withdraw(server)
-        if not self.goal.process:
-            switch = rollout.back(await self._survey(server), self.goal, self.begun[server].slot)
+        if self.goal.process:
+            return
+        state = await self._survey(server)
+        if not state.is_held:
+            switch = rollout.back(state, self.goal, self.begun[server].slot)
             await self._switch(switch, Turn(server, checks))
 
     async def withdraw(self, server: Server) -> None:
@@ -238,7 +241,9 @@ class ServerUpdates:
         # After an apply that has failed, the web servers know more or fewer workers than the generation has.
         names = self.gate.names(server, self.servers.slots[slot][: len(await look()) or None])
         live = self.gate.names(server, self.servers.slots[1 - slot]) if switch.has_predecessor else ()
-        await self.gate.wait_healthy(names, checks.start, broken, live if checks.judge_pages else None)
+        # A server that holds its generation has no pages to compare with.
+        judges_pages = checks.judge_pages and not switch.state.is_held
+        await self.gate.wait_healthy(names, checks.start, broken, live if judges_pages else None)
         return names
 
     async def _survey(self, server: Server) -> ServerAppState:

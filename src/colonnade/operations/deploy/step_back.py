@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from colonnade.model.app import App
-from colonnade.operations.deploy.fleet_state import AppState, last_live, rollback_from
+from colonnade.operations.deploy.fleet_state import AppState
+from colonnade.operations.deploy.history import last_live, rollback_from
 from colonnade.operations.operator import Operator
 from colonnade.spec.commits import lacks_commit
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Collection
 from dataclasses import dataclass, field
+from time import monotonic
 
 from colonnade.errors import UserError
 from colonnade.model.progress import Log
@@ -12,7 +13,7 @@ from colonnade.onhost.steps.visitor_answers import Row, count_answers
 from colonnade.operations.deploy.health_gate import Unhealthy
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.deploy.watch_verdict import Comparison
-from colonnade.remote import waiting
+from colonnade.remote.waiting import Wait, wait_for_all
 
 LOOK_EVERY = 1.0
 # The part of its time after which the watch of a quiet site ends.
@@ -50,13 +51,13 @@ class VisitorWatch:
         self.log(f"could not judge the release by its visitors: {reason}")
 
     async def _compare(self, comparison: Comparison) -> None:
-        wait, started = waiting.Wait(self.seconds, LOOK_EVERY), waiting.monotonic()
+        wait, started = Wait(self.seconds, LOOK_EVERY), monotonic()
         while await wait.pause() and not self._blindness():
             comparison.add(await self._read())
             if problem := comparison.regression():
                 table = f"[apps.{self.servers.app.spec_name}]"
                 raise Unhealthy(problem, f"repair it and deploy again; to deploy it as it is, set watch = 0 in {table}")
-            part = (waiting.monotonic() - started) / self.seconds
+            part = (monotonic() - started) / self.seconds
             if part >= QUIET_PART and comparison.is_too_quiet(part):
                 return
 
@@ -75,7 +76,7 @@ class VisitorWatch:
             self.read_until[web] = answers["until"]
             rows.extend(answers["rows"])
 
-        await waiting.wait_for_all(read_server(web) for web in self.servers.webs if web not in self.unreadable)
+        await wait_for_all(read_server(web) for web in self.servers.webs if web not in self.unreadable)
         return rows
 
     def _blindness(self) -> str:

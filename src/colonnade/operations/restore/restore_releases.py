@@ -9,9 +9,9 @@ from enum import StrEnum
 
 from colonnade.model.app import App
 from colonnade.onhost.steps.release import forget_all_migrations
-from colonnade.operations.deploy.fleet_state import live_at
+from colonnade.operations.deploy.release_terms import fit_release, terms_of
 from colonnade.operations.deploy.releases import Releases
-from colonnade.operations.deploy.rollback import return_to
+from colonnade.operations.deploy.rollback import return_to, usable_releases
 from colonnade.operations.deploy.server_steps import AppServers
 
 
@@ -31,11 +31,18 @@ class AppRelease:
     then: str
     kept: bool
     """The servers still have `then`."""
+    arriving: str = ""
+    """The release whose deploy was running at that moment."""
 
     def fitting(self, choice: Choice) -> Choice:
         return choice if self.kept else Choice.NOW
 
     def describe(self, choice: Choice) -> str:
+        if not self.arriving:
+            return self._describe_choice(choice)
+        return f"{self._describe_choice(choice)}; the deploy of {self.arriving} was running, and may have migrated"
+
+    def _describe_choice(self, choice: Choice) -> str:
         if self.fitting(choice) is Choice.THEN:
             return f"{self.app.name}: goes back to release {self.then}, which was live then"
         missing_note = "" if self.kept else ", which the servers no longer have"
@@ -48,9 +55,12 @@ async def changed_since(all_releases: Iterable[Releases], moment: datetime) -> l
     changed = []
     for releases in all_releases:
         state = await releases.servers.survey()
-        then = live_at(state.history, moment)
-        if state.live and then != state.live:
-            changed.append((releases, AppRelease(releases.servers.app, state.live, then, then in state.kept)))
+        kept = usable_releases(releases.servers, state)
+        fit = fit_release(terms_of(state.history), moment.timestamp(), state.live, kept)
+        # An unfinished deploy has left its release on some servers.
+        if state.live and (fit.then != state.live or state.intent):
+            change = AppRelease(releases.servers.app, state.live, fit.then, not fit.migrate, fit.arriving)
+            changed.append((releases, change))
     return changed
 
 

@@ -2,27 +2,24 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from colonnade.components.pgbackrest.api import KEEP, PARTNER_CONFIG
-from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.partner import Partner
 from colonnade.model.site import Role
 from colonnade.onhost.lib.unit_names import AppUnit
 from colonnade.operations.deploy.build.bundle import Bundle
-from colonnade.operations.deploy.kept_release import ReleaseStore
+from colonnade.operations.deploy.kept_release import ReleaseStore, read_saved_at
 from colonnade.operations.deploy.migration import Migration
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.rolling_update import RollingUpdate
 from colonnade.operations.deploy.rollout import Checks, Goal
 from colonnade.operations.deploy.server_steps import AppServers
-from colonnade.operations.standby.choices import first_saved
 from colonnade.operations.standby.site_servers import SiteServers
 
 JOB_STAMPS = "/var/lib/systemd/timers/stamp-"
@@ -56,10 +53,7 @@ async def load_release(servers: SiteServers, app: App, scratch: Path) -> Saved |
     remote = servers.first_database
     if not (bundle := await ReleaseStore(remote, scratch, f"{KEEP} partner").load(app.name)):
         return None
-    listing = f"{AS_POSTGRES} pgbackrest --config={PARTNER_CONFIG} repo-ls --output=json releases"
-    files = json.loads(await remote.require(listing, "the saved releases cannot be listed"))
-    times = {name: file["time"] for name, file in files.items() if "time" in file}
-    return Saved(bundle, first_saved(app.name, bundle.release, times))
+    return Saved(bundle, await read_saved_at(remote, PARTNER_CONFIG, app.name, bundle.release))
 
 
 async def require_live(old: SiteServers, partner: Partner, saved: Mapping[App, Saved | None]) -> None:

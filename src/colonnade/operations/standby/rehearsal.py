@@ -19,6 +19,7 @@ from colonnade.model.site import Server, host_port
 from colonnade.observe.standby import serving_partner
 from colonnade.onhost.programs.standby.standby_watch import EVERY
 from colonnade.onhost.steps.follower import HEARTBEAT
+from colonnade.operations.deploy.release_terms import needs_migration
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.rehearse.on_copy import ON_COPY, PROXY, confined, proxy_to_copy, rehearse_migration
 from colonnade.operations.rehearse.rehearse import running_copy
@@ -26,7 +27,6 @@ from colonnade.operations.serving_site import require_partner
 from colonnade.operations.session import Session
 from colonnade.operations.standby import apps
 from colonnade.operations.standby.checks import accept_obstacles, has_errors, read_obstacles
-from colonnade.operations.standby.choices import needs_migration
 from colonnade.operations.standby.following import require_following
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.operations.standby.texts import Rehearsal
