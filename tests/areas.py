@@ -168,7 +168,7 @@ AREAS = {
         "operations/deploy/process_gate onhost/steps/app_ onhost/steps/background onhost/steps/generations "
         "onhost/steps/in_use onhost/steps/pausing "
         "components/app/alerts components/app/background components/app/bounds components/app/job_metrics "
-        "components/app/settings operations/deploy/watch_ onhost/steps/visitor_answers",
+        "components/app/settings",
     ),
     "healing": Area(
         _in("lab/healing", "replicas copies archive"),
@@ -190,8 +190,9 @@ AREAS = {
         "operations/deploy/leases onhost/lib/lease_timers",
     ),
     "interruptions-model": Area(
-        _in("operations/deploy", "interruptions"),
-        "onhost/lib/generation onhost/steps/generation operations/deploy/rollout",
+        _in("operations/deploy", "interruptions absences"),
+        "onhost/lib/generation onhost/steps/generation operations/deploy/rollout onhost/lib/live_record "
+        "operations/deploy/history operations/deploy/record_lines operations/deploy/release_terms",
     ),
     "leases": Area(_in("components", "lease"), "onhost/programs/app/*lease"),
     "life-apps": Area(_in("lab/life", "apps")),
@@ -321,8 +322,9 @@ AREAS = {
         "operations/deploy/release_copies",
     ),
     "trio": Area(
-        _in("lab/trio", "site addresses etcd_restart memory_limit ports timeline"),
-        "components/etcd onhost/programs/etcd design/ports",
+        _in("lab/trio", "site addresses etcd_restart memory_limit ports timeline releases"),
+        "components/etcd onhost/programs/etcd design/ports operations/deploy/watch_ onhost/steps/visitor_answers "
+        "components/app/*record?watch onhost/programs/app/watch_record onhost/programs/app/missed onhost/steps/held",
     ),
     "try": Area(
         _in("lab/trial", "facts rounds on_host image"),

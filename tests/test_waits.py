@@ -29,6 +29,7 @@ WITHOUT_DEADLINE = {
     "app/run_with_lease.py:run": "ends with the process, whose unit has TimeoutStopSec",
     "app/run_uvicorn.py:close_websockets": "closes at least one connection in each round",
     "app/stopping.py:stop_unit": ("each unit has TimeoutStopSec", "a job's unit has TimeoutStartSec too"),
+    "app/watch_record.py:main": DAEMON,
     "base/unreachable-mirrors.sh": "each download has a timeout",
     "custom_domains/serve_domains.py:main": DAEMON,
     "keepalived/keep-connections.sh": "serves connections for as long as they are open",

@@ -25,4 +25,7 @@ def mixed_releases(readings: Readings, without_advice: Collection[str] = ()) -> 
         }
         if len(current := releases_by_app(app_readings)) > 1:
             text = ", ".join(f"{release} on {' and '.join(names)}" for release, names in current.items())
-            yield f"{app}: two releases at once, {text}" + ("" if app in without_advice else ": colonnade deploy")
+            # The reading of a server that is behind has its own advice.
+            is_behind = any("behind" in r.facts.details for there in app_readings.values() for r in there)
+            advice = "" if is_behind or app in without_advice else ": colonnade deploy"
+            yield f"{app}: two releases at once, {text}{advice}"

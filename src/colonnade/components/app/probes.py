@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import partial
 
+from colonnade.components.app import record_watch
 from colonnade.components.app.background import process_unit, running_instance
 from colonnade.components.app.bounds import bounds_probe
 from colonnade.components.app.old_copies import old_copies_probe
@@ -107,6 +108,7 @@ def release_probe_name(app: App) -> str:
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
+    yield from record_watch.probes(layout)
     for app in layout.site.apps_on(server):
         if not app.workers:
             current = f"readlink {RELEASES}/{app.name}/current"

@@ -22,6 +22,7 @@ from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
 from colonnade.model.site import Role, Server, Site, apps_with_uploads, host_port
+from colonnade.onhost.steps.held import web_mark
 
 PORT = 8443
 CONFIG = "/etc/nginx/nginx.conf"
@@ -54,6 +55,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         has_large_bodies=options.max_body != MAX_BODY,
         tls=certificate,
         health=HEALTH,
+        web_mark=web_mark,
         root=STATIC,
         access_log=access_log.ACCESS_LOG.path,
         balancers=layout.with_role(Role.LB),

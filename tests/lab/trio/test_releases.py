@@ -1,0 +1,117 @@
+"""A release that fails visitors goes back, and a server that has missed a change runs nothing old."""
+
+from __future__ import annotations
+
+import threading
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+
+import pytest
+
+from colonnade.components.nginx.access_log import ACCESS_LOG
+from tests.lab.curl import asked
+from tests.lab.machines import on
+from tests.lab.releases import configured, deploy, rewritten
+from tests.lab.waiting import until
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
+PAGE = """
+import os
+from starlette.responses import PlainTextResponse
+
+app.add_route("/products", lambda request: PlainTextResponse(f"{{{}}} {{os.environ.get('COLOR')}}"))
+"""
+KEYS = (
+    "watch = 15",
+    "canary = 0",
+    'processes.queue = { command = "sleep infinity", settle = 1 }',
+    'jobs.tick = { command = "true", at = "*:*:0/10" }',
+)
+WATCH = "colonnade-live-record-watch.service"
+
+
+@pytest.fixture(scope="module")
+def write_page(trio):
+    """Gives a function that sets the expression with which /products begins its answer. Version 1 is live."""
+    main = trio.spec.parent.parent / "guestbook/guestbook/main.py"
+    source = main.read_text()
+    with configured(trio, *KEYS), rewritten(main, source + PAGE.format(1)):
+        print(trio.run("deploy", "-e", "lab", "--apply", "--yes").stderr)
+        yield lambda expression: main.write_text(source + PAGE.format(expression))
+    trio.run("deploy", "-e", "lab", "--apply", "--yes")
+
+
+@contextmanager
+def visitors(site):
+    """Counts the answers of /products: the text of a good answer, or else the status."""
+    answers, ended, domain = Counter(), threading.Event(), site.session.site.domain
+
+    def visit():
+        while not ended.wait(0.15):
+            status, _, body = asked(site, domain, "/products", "--max-time", "60")
+            answers[body if status == 200 else status] += 1
+
+    with ThreadPoolExecutor() as pool:
+        visitor = pool.submit(visit)
+        try:
+            yield answers
+        finally:
+            ended.set()
+            print(answers)
+    visitor.result()
+
+
+def running(site, server):
+    return on(site, server, "systemctl list-units --plain --no-legend --state=active 'colonnade-web*@*'").splitlines()
+
+
+def test_a_release_that_breaks_one_page_goes_back(trio, write_page):
+    write_page("1 / 0")
+    with visitors(trio) as answers:
+        failed = deploy(trio, check=False)
+    print(failed.stderr)
+    assert failed.returncode == 1
+    assert "requests for GET /products failed on the new workers, and 0 of" in failed.stderr
+    assert set(answers) == {"1 None", 500}
+    write_page(2)
+    with visitors(trio) as answers:
+        done = deploy(trio)
+    print(done.stderr)
+    assert "visitors: 0 of" in done.stderr
+    assert set(answers) == {"1 None", "2 None"}
+
+
+def test_a_server_that_has_missed_a_hotfix_runs_nothing_until_apply(trio, write_page):
+    trio.lab("stop", "c")
+    trio.primary("patroni")
+    write_page(3)
+    (trio.spec.parent.parent / "guestbook/static/hotfix.css").write_text("p {}")
+    print(trio.run("deploy", "-e", "lab", "--reachable").stderr)
+    with configured(trio, 'env.COLOR = "blue"'):
+        trio.run("apply", "-e", "lab", "--yes", "--reachable")
+        trio.lab("start", "c")
+        with visitors(trio) as answers:
+            reason = "and new settings, and does not run the app: colonnade apply"
+            until(lambda: reason in str(trio.status()["reasons"]), "status does not say what c has missed", 90)
+            until(lambda: answers.total() > 40, "visitors get no answers", 60)
+        print(trio.run("status", "-e", "lab", check=False).stdout)
+        assert set(answers) == {"3 blue"}
+        for name, status in (("hotfix", 200), ("absent", 404)):
+            assert {asked(trio, trio.session.site.domain, f"/static/{name}.css")[0] for _ in range(12)} == {status}
+        assert '"status":444' in on(trio, "c", f"sleep 1; cat {ACCESS_LOG.path}")
+        starts = on(trio, "c", "systemctl show --all -P ExecMainStartTimestampMonotonic 'colonnade-web*.service'")
+        assert set(starts.split()) == {"0"}
+
+        for server in "ab":
+            on(trio, server, f"systemctl stop {WATCH} && systemctl reload colonnade-endpoints")
+        until(lambda: len(running(trio, "c")) > 1, "c does not serve although no other server answers", 60)
+        for server in "ab":
+            on(trio, server, f"systemctl start {WATCH}")
+        until(lambda: not running(trio, "c"), "c goes on serving", 60)
+
+        with visitors(trio) as answers:
+            print(trio.run("apply", "-e", "lab", "--yes").stderr)
+            trio.await_verdict()
+        assert set(answers) == {"3 blue"}
+        assert trio.run("plan", "-e", "lab", "--exit-code", check=False).returncode == 0
