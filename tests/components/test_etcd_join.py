@@ -24,3 +24,10 @@ ADDED, STARTED = (Cluster("url", [], Member("1", "", "peer", has_started, False)
 )
 def test_the_start_follows_from_the_cluster_and_the_disk(cluster, has_data, has_database, start):
     assert choose_start(cluster, has_data=has_data, has_database=has_database) == start
+
+
+@pytest.mark.parametrize(
+    ("cluster", "start"), [(None, "as it is"), (STARTED, "replace member"), (WITHOUT_IT, "replace data")]
+)
+def test_bad_data_is_given_up_only_while_the_others_have_a_quorum(cluster, start):
+    assert choose_start(cluster, has_data=True, has_database=True, is_bad=True) == start

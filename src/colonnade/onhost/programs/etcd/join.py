@@ -2,6 +2,8 @@
 
 `join vote` runs after the start: it promotes a learner that has caught up to a voter. etcd accepts one learner at a
 time. So members join one after the other, and the quorum never depends on a member that has not caught up.
+
+`join ended` runs after each end of etcd. A member that keeps crashing joins anew, if the others have a quorum.
 """
 
 from __future__ import annotations
@@ -14,6 +16,7 @@ from contextlib import suppress
 from typing import Literal, NamedTuple
 
 from colonnade.onhost.lib.files import rename, write_atomically
+from colonnade.onhost.programs.etcd.crashes import forget_crashes, has_bad_data, note_end
 from colonnade.onhost.programs.etcd.membership import (
     QUORUM_SECONDS,
     Member,
@@ -41,18 +44,23 @@ def main(verb: str = "") -> None:
     try:
         if verb == "vote":
             become_voter(load_settings())
+        elif verb == "ended":
+            note_end(load_settings()["data"])
         else:
             prepare_start(load_settings())
     except OSError as error:
         sys.exit(str(error))
 
 
-def choose_start(cluster: Cluster | None, *, has_data: bool, has_database: bool) -> Start:
+def choose_start(cluster: Cluster | None, *, has_data: bool, has_database: bool, is_bad: bool = False) -> Start:
     """Returns what this member has to do before it starts. Without a quorum there is no `cluster`."""
     if not cluster:
         # This is the first start of the site, or of a cluster whose members still have their data. In a new cluster
         # Patroni would create an empty database.
         return "refuse" if has_database and not has_data else "as it is"
+    if has_data and is_bad and cluster.own:
+        # The quorum has every committed entry. Under its old ID, the member would have forgotten its votes.
+        return "replace member"
     if has_data:
         # With the data of a removed member, etcd would never start.
         return "as it is" if cluster.own else "replace data"
@@ -64,7 +72,7 @@ def prepare_start(settings: Settings) -> None:
     write_members(settings, settings["initial_cluster"], "new")
     cluster, data, server = find_cluster(settings), settings["data"], settings["server"]
     has_data, has_database = os.path.isdir(f"{data}/member"), os.path.exists(settings["has_database"])
-    start = choose_start(cluster, has_data=has_data, has_database=has_database)
+    start = choose_start(cluster, has_data=has_data, has_database=has_database, is_bad=has_bad_data(data))
     if start == "refuse":
         sys.exit("this site has had a database, and no majority of etcd answers: colonnade recover")
     if start == "as it is" or not cluster:
@@ -73,15 +81,23 @@ def prepare_start(settings: Settings) -> None:
         # Its server is being removed, and systemd has restarted etcd.
         if server in client(settings, cluster.url).keys(f"{settings['removed']}/"):
             sys.exit(f"{server} was removed from the cluster, and does not join it again for ten minutes")
-        shutil.rmtree(f"{data}.removed", ignore_errors=True)
-        rename(data, f"{data}.removed")
+        set_aside(data, "removed")
     if start == "replace member" and cluster.own:
         ask(settings, cluster.url, "cluster/member/remove", ID=cluster.own.id)
-        print(f"{server} has lost its data, and joins as a new member", flush=True)
+        if has_data:
+            set_aside(data, "damaged")
+        reason = "keeps crashing with its data" if has_data else "has lost its data"
+        print(f"{server} {reason}, and joins as a new member", flush=True)
         cluster = find_cluster(settings)
     cluster = add_learner(settings, cluster)
     names = (f"{server if member == cluster.own else member.name}={member.peer_url}" for member in cluster.members)
     write_members(settings, ",".join(names), "existing")
+
+
+def set_aside(data: str, suffix: str) -> None:
+    shutil.rmtree(f"{data}.{suffix}", ignore_errors=True)
+    rename(data, f"{data}.{suffix}")
+    forget_crashes(data)
 
 
 def add_learner(settings: Settings, cluster: Cluster | None) -> Cluster:
