@@ -8,6 +8,7 @@ from colonnade.components.patroni.api import RESET
 from colonnade.components.patroni.guards import FAILOVER, HANG_DETECTOR, HANG_DETECTOR_SERVICE, UNITS
 from colonnade.onhost.programs.patroni.failover import FENCE
 from tests.daemons.database import database
+from tests.daemons.servers import AS_POSTGRES
 from tests.lab.waiting import until
 from tests.postgres_paths import DATA
 
@@ -135,3 +136,16 @@ def test_the_guards_end_the_lease_of_a_frozen_and_of_a_lost_primary(root, tmp_pa
         assert logs.count(f"deleted the lease of {primary.name}, which is fenced by") == 1, logs
         for replica in replicas:
             until(lambda replica=replica: not replica.succeeds(f"test -e {FENCE}"), "the fence stays", 60)
+
+
+def test_a_reader_that_holds_up_replay_does_not_hold_up_the_promotion(root, tmp_path):
+    with database(root, tmp_path, "ab", 'postgres.settings.max_standby_streaming_delay = "10min"') as running:
+        primary, replica = running.await_whole()
+        primary.sql("SET synchronous_commit = remote_apply", "CREATE TABLE orders ()")
+        replica.start("reader", f"{AS_POSTGRES} psql -c BEGIN -c 'TABLE orders' -c '\\! sleep 600'")
+        waits = "SELECT count(*) FROM pg_locks WHERE relation = 'orders'::regclass"
+        until(lambda: replica.sql(waits) == "1", "the reader has no lock")
+        primary.sql("ALTER TABLE orders ADD note text")
+        until(lambda: replica.sql(waits) == "2", "replay does not wait")
+        running.crash(primary)
+        assert running.await_primary(replica).sql("SELECT count(note) FROM orders") == "0"
