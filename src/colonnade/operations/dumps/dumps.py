@@ -14,6 +14,7 @@ from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.dumps.ask_database import old_database
 from colonnade.operations.dumps.dump_export import export
 from colonnade.operations.dumps.dump_import import Import, plan_import
+from colonnade.operations.dumps.firewall import with_firewall_hint
 from colonnade.operations.dumps.follow import copied, finish, follow
 from colonnade.operations.dumps.follow_checks import left_behind, require_followable
 from colonnade.operations.dumps.sources import Source
@@ -89,7 +90,10 @@ async def export_database(session: Session, app: App, target: Path) -> None:
 async def plan_database_import(session: Session, app: App, source: Source) -> Import:
     """Check the source, and log warnings. This changes nothing."""
     async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
-        planned = await plan_import(await find_primary(session, fleet), app, source)
+        try:
+            planned = await plan_import(await find_primary(session, fleet), app, source)
+        except UserError as error:
+            raise with_firewall_hint(error, session.site, source) from None
     for warning in planned.warnings:
         session.log(f"warning: {warning}")
     return planned
