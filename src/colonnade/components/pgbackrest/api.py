@@ -8,6 +8,7 @@ from colonnade.components.pgbackrest.configuration import (
     REPOSITORY,
     RESTORES,
     SHEET_KEPT,
+    SPOOL,
     STATE,
     bucket_lines,
 )
@@ -41,6 +42,7 @@ __all__ = [
     "RESTORES",
     "ROOT",
     "SHEET_KEPT",
+    "SPOOL",
     "STANZA",
     "STATE",
     "BackupOptions",

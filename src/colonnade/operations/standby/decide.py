@@ -43,6 +43,8 @@ class Step(Enum):
     PROMOTE = auto()
     START_APPS = auto()
     ADMIT_VISITORS = auto()
+    OPEN_ARCHIVE = auto()
+    SAVE_RELEASES = auto()
     BACK_UP = auto()
     RAISE_FAILURES = auto()
     FINISH = auto()
@@ -150,7 +152,9 @@ def _serve(situation: Situation, lost: bool) -> list[Step]:
     start = [Step.START_APPS, Step.ADMIT_VISITORS, *([] if lost else [Step.RELEASE_PARTNER])]
     if situation.bucket_problem:
         return [*start, Step.END_WITHOUT_BACKUP]
-    return [*start, Step.BACK_UP, Step.RAISE_FAILURES, Step.FINISH, Step.REQUIRE_ANSWERS]
+    # The site's folder in the bucket still has its earlier term, and the backup is the long wait.
+    renew_folder = [Step.OPEN_ARCHIVE, Step.SAVE_RELEASES, Step.BACK_UP]
+    return [*start, *renew_folder, Step.RAISE_FAILURES, Step.FINISH, Step.REQUIRE_ANSWERS]
 
 
 def _call_off(situation: Situation, request: Request) -> list[Step]:

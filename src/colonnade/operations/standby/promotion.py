@@ -5,7 +5,8 @@ from __future__ import annotations
 from functools import partial
 
 from colonnade.components.patroni.api import RESET
-from colonnade.components.pgbackrest.api import FOLLOW, PARTNER_CONFIG
+from colonnade.components.pgbackrest.api import FOLLOW, PARTNER_CONFIG, SPOOL, STANZA
+from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.errors import UserError
 from colonnade.model.progress import WaitLine
 from colonnade.onhost.lib.standby_paths import FOLLOWER, FROZEN, STANDS_BY
@@ -24,6 +25,9 @@ AGAIN = "run the same command again"
 RESTORE = "to restore the newest backup: colonnade stand-by"
 # Seconds without progress after which a takeover does without more WAL, and seconds for the list of the archive.
 BONUS_PATIENCE, BONUS_LISTING = 30.0, 60.0
+_PGBACKREST = f"{AS_POSTGRES} pgbackrest --stanza={STANZA} --lock-path={SPOOL}/identity --no-online"
+# An upgrade to the same identifier changes nothing. Before the site's first term there is nothing to upgrade.
+OPEN_ARCHIVE = f"{_PGBACKREST} stanza-upgrade >&2 || {_PGBACKREST} stanza-create >&2"
 
 
 async def replay_archive(
@@ -120,3 +124,8 @@ async def start_database(servers: SiteServers) -> None:
     await servers.run_role("unmark")
     async with unmounted_uploads(servers.site, servers.fleet):
         await replacement.start_anew(f"{RESET} config")
+
+
+async def open_archive(servers: SiteServers) -> None:
+    """Lets this site's own folder take the database's WAL. A restore of the partner may have changed its identifier."""
+    await servers.first_database.require(OPEN_ARCHIVE, "the bucket does not take this database's backups", hint=AGAIN)

@@ -261,6 +261,14 @@ class _Run:
         except UserError as error:
             self.log(f"warning: {error.where}: {error.problem}. So stand-by will first export its database.")
 
+    async def save_releases(self) -> None:
+        """Saves the releases for the way back. A failure keeps back neither the other releases nor the backup."""
+        for shipped in self.shipped:
+            try:
+                await apps.save(self.new, shipped, self.scratch)
+            except UserError as error:
+                self.failures.append(error)
+
     async def back_up(self) -> None:
         self.log("New writes can be restored once the first backup has ended.")
         await make_backups(self.new.site, self.new.databases, self.log, full=True)
@@ -277,11 +285,8 @@ class _Run:
         raise UserError(name, problem, "give it a bucket, and run the command again")
 
     async def finish(self) -> None:
-        """Saves the releases for the way back, and runs what an apply had left for a primary."""
+        """Runs what an apply had left for a primary."""
         new = self.new
-        with new.waiting("the releases to be saved in the bucket"):
-            for shipped in self.shipped:
-                await apps.save(new, shipped, self.scratch)
         with new.waiting(texts.WAITS[Step.APPLY]):
             await apply_under_lock(new.session)
         for shipped in self.shipped:
@@ -313,6 +318,8 @@ ACTIONS: dict[Step, Callable[[_Run], Awaitable[None]]] = {
     Step.PROMOTE: _Run.promote,
     Step.START_APPS: _Run.start_apps,
     Step.ADMIT_VISITORS: _Run.admit_visitors,
+    Step.OPEN_ARCHIVE: lambda run: promotion.open_archive(run.new),
+    Step.SAVE_RELEASES: _Run.save_releases,
     Step.BACK_UP: _Run.back_up,
     Step.RAISE_FAILURES: _Run.raise_failures,
     Step.FINISH: _Run.finish,

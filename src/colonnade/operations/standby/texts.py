@@ -35,6 +35,8 @@ WAITS = {
     Step.AWAIT_FENCE: "{old} to stop, in case it still runs",
     Step.CHOOSE_PRIMARY: "the database to replay its last commits",
     Step.PROMOTE: "the database to start",
+    Step.OPEN_ARCHIVE: "this site's archive in the bucket",
+    Step.SAVE_RELEASES: "the releases to be saved in the bucket",
     Step.RELEASE_PARTNER: "{old} to stop its last services",
 }
 
@@ -109,7 +111,7 @@ def _left_behind(site: Site, old: str) -> Iterator[str]:
         yield f"The disk of {app.spec_name} stays on {old}. The disk here is empty or outdated: fill it anew."
     if apps_with_custom_domains(site):
         yield f"The certificates of custom domains stay on {old}. Once DNS has moved, browsers refuse each such name"
-        yield "until its new certificate has arrived. With more than 50 names that takes hours: docs/standby.md"
+        yield "until its new certificate has arrived. For 1,000 names that takes less than an hour: docs/standby.md"
 
 
 def dns_steps(site: Site) -> Iterator[str]:
