@@ -918,7 +918,10 @@ groups:
         - Run `colonnade apply`. It starts all units that should run. For a worker or a process of an app, `colonnade restart`
         does that too.
 
-        - If the unit fails again, its journal has the reason: a full disk, a port in use, or an edited file.'
+        - If the unit fails again, its journal has the reason: a full disk, a port in use, or an edited file.
+
+        - A member of etcd with old or damaged data joins anew by itself after three crashes, if the other members have a
+        quorum. Without a quorum, run `colonnade recover`.'
   - alert: DiskFull
     expr: node_filesystem_avail_bytes{mountpoint!~"/boot.*"} / node_filesystem_size_bytes{mountpoint!~"/boot.*"} < 0.05
     for: 1m
