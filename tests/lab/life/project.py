@@ -28,6 +28,7 @@ COMMON_KEYS = {
     "long_requests": '["/ledger/poll"]',
     "start": str(START),
     "canary": "0",
+    "watch": "3",
     "keep": "12",
     "secrets": '["TOKEN"]',
     "secret_key_length": "64",

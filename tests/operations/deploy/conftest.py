@@ -69,6 +69,8 @@ def bench(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Bench]:
     app = replace(
         layout.site.apps[0], path=folder, asgi=None, command="python main.py", migrate="true", canary=0, start=1
     )
+    # These servers have no access log.
+    app = replace(app, watch=0)
     made = Bench(world(servers, tmp_path / "servers", monkeypatch), folder, app, [])
     yield made
     made.world.disconnect()

@@ -17,7 +17,10 @@ class Recommendation(NamedTuple):
     """What can happen to an app without the key."""
 
 
-RECOMMENDATIONS = (Recommendation("limit_requests", "true", "one slow page can take all other pages down"),)
+RECOMMENDATIONS = (
+    Recommendation("limit_requests", "true", "one slow page can take all other pages down"),
+    Recommendation("watch", "30", "a release that breaks a page reaches all visitors"),
+)
 
 
 def missing_keys(site: Site) -> Iterable[Problem]:

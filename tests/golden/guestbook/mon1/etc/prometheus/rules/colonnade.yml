@@ -1552,11 +1552,13 @@ groups:
       runbook_url: docs/runbooks/ReleaseMismatch.md
       steps: 'Look at:
 
-        - `colonnade status` shows the release of each server.
+        - `colonnade status` shows the release of each server, and what a server has missed.
 
         Do:
 
-        - Run `colonnade deploy` again. It continues the interrupted deploy.'
+        - If a server has missed a release, run `colonnade apply`. It copies the live release to that server.
+
+        - Otherwise run `colonnade deploy` again. It continues the interrupted deploy.'
   - alert: ErrorBudgetBurns
     expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[1d])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[1d])))
       > 0.003 and (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[2h])) /

@@ -1,0 +1,125 @@
+-- managed by colonnade: change colonnade.toml and apply, not this file
+-- Bounds the requests in flight of each app with `limit_requests`. slot-rule.lua and queue-rule.lua decide.
+local TICK_MILLISECONDS = 100
+-- For a request's first pass to find its connection closed. That takes one round of HAProxy's loop.
+local NOTICE_MILLISECONDS = 5
+
+local APPS = {
+    ["web"] = { slots = 200, timeout = 60, health = "/healthz", is_wsgi = false },
+}
+-- By txn.ticket. Tickets begin with a secret of this process, so that no visitor can show one.
+local requests, tickets, secret = {}, 0, nil
+
+local function now()
+    local time = core.now()
+    return time.sec + time.usec / 1e6
+end
+
+-- HAProxy may pause Lua at any line and run another request's code, except in a callback from C.
+local function uninterrupted(change, ...)
+    local arguments = { ... }
+    string.gsub("x", "x", function()
+        change(table.unpack(arguments))
+    end)
+end
+
+local function wake(request)
+    request.signal:push(true)
+end
+
+for _, app in pairs(APPS) do
+    app.queue = Queue.new(Slots.new(app.slots), app.timeout, wake)
+end
+
+local function expire(app, clock)
+    app.queue:expire(now())
+    if app.queue.length == 0 then
+        clock.is_running = false
+    end
+end
+
+-- The clock runs only while requests wait.
+local function start_clock(app)
+    local clock = { is_running = true }
+    app.clock = clock
+    core.register_task(function()
+        while clock.is_running do
+            core.msleep(TICK_MILLISECONDS)
+            uninterrupted(expire, app, clock)
+        end
+    end)
+end
+
+local function arrive(txn, app, request)
+    secret, tickets = secret or txn.f:uuid(), tickets + 1
+    local ticket = secret .. tickets
+    requests[ticket] = request
+    txn:set_var("txn.ticket", ticket)
+    app.queue:arrive(request, now())
+    if request.state == "waiting" then
+        request.signal = core.queue()
+        if not (app.clock and app.clock.is_running) then
+            start_clock(app)
+        end
+    end
+end
+
+-- Sets txn.is_refused unless the request gets a slot. In its second pass it has one, unless its visitor has left.
+core.register_action("wait_for_slot", { "http-req" }, function(txn, name)
+    local ticket = txn.sf:req_fhdr("X-Colonnade-Ticket")
+    if secret and ticket:sub(1, #secret) == secret then
+        core.msleep(NOTICE_MILLISECONDS)
+        txn:set_var("txn.is_refused", requests[ticket] == nil)
+        return
+    end
+    local app, path = APPS[name], txn.sf:path()
+    local segments = split_path(txn.sf:method(), path)
+    local request = { app = app, segments = segments, key = table.concat(segments, "/"), is_health_check = path == app.health }
+    uninterrupted(arrive, txn, app, request)
+    if request.signal then
+        txn:set_var("txn.is_refused", true)
+        request.signal:pop_wait()
+        txn:set_var("txn.is_refused", request.state ~= "admitted")
+        txn:set_var("txn.queue_ms", math.floor(1000 * (now() - request.arrived)))
+    end
+end, 1)
+
+local function leave(request)
+    request.app.queue:leave(request, now())
+end
+
+-- A WSGI worker needs a thread until its answer ends. In other workers a stream or a WebSocket costs little.
+local function count_answer(request)
+    request.app.queue.slots:count_answer(request)
+    if not request.app.is_wsgi then
+        leave(request)
+    end
+end
+
+-- Only a filter learns of each way in which a request can end.
+local Release = { id = "release of a slot", flags = filter.FLT_CFG_FL_HTX }
+Release.__index = Release
+
+function Release:new()
+    return setmetatable({}, Release)
+end
+
+function Release:http_headers(txn, message)
+    local request = message:is_resp() and requests[txn:get_var("txn.ticket")]
+    if request then
+        uninterrupted(count_answer, request)
+    end
+end
+
+function Release:end_analyze(txn)
+    local ticket = txn:get_var("txn.ticket")
+    local request = requests[ticket]
+    if request then
+        requests[ticket] = nil
+        uninterrupted(leave, request)
+    end
+end
+
+core.register_filter("release_slot", Release, function(release)
+    return release
+end)

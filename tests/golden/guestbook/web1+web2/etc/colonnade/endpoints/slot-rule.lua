@@ -1,0 +1,95 @@
+-- managed by colonnade: change colonnade.toml and apply, not this file
+-- Decides whether a request gets one of its app's slots. It uses nothing of HAProxy: see docs/design/overload.md.
+
+-- After so many answers in a row for one path, the app counts as an API with a single path.
+local SINGLE_PATH_ANSWERS = 100
+
+Slots = {}
+Slots.__index = Slots
+
+function Slots.new(count)
+    return setmetatable({ count = count, free = count, holders = {}, paths = {}, unanswered = {}, streak = 0 }, Slots)
+end
+
+function Slots:page_of(request)
+    return find_page(request.segments, self.paths)
+end
+
+-- A page gets a slot while it has fewer than are free. So one page gets half of the slots, and a second page a quarter.
+function Slots:has_room_for(request)
+    if self.free == 0 then
+        return false
+    end
+    if 2 * (self.free - #self.unanswered) > self.count then
+        return true
+    end
+    local page = self:page_of(request)
+    if page.running == 0 then
+        return true
+    end
+    local free = self.free - page.unanswered
+    if request.key == self.streak_key and self.streak >= SINGLE_PATH_ANSWERS then
+        return free > 1
+    end
+    return page.running + page.unanswered < free
+end
+
+function Slots:add_to_path(request, running, unanswered)
+    local path = self.paths[request.key] or { segments = request.segments, running = 0, unanswered = 0 }
+    path.running, path.unanswered = path.running + running, path.unanswered + unanswered
+    self.paths[request.key] = path.running + path.unanswered > 0 and path or nil
+end
+
+function Slots:take(request, now)
+    self.free, self.holders[request] = self.free - 1, now
+    self:add_to_path(request, 1, 0)
+end
+
+-- A request that ends without an answer may still occupy its worker. It counts for its page until that page answers.
+function Slots:release(request)
+    if not self.holders[request] then
+        return
+    end
+    self.free, self.holders[request] = self.free + 1, nil
+    self:add_to_path(request, -1, request.is_answered and 0 or 1)
+    if not request.is_answered then
+        table.insert(self.unanswered, request)
+    end
+    if #self.unanswered > self.count then
+        self:add_to_path(table.remove(self.unanswered, 1), 0, -1)
+    end
+end
+
+function Slots:forget_unanswered(page)
+    local is_of_page = {}
+    for _, path in ipairs(page.paths) do
+        is_of_page[path] = true
+    end
+    for position = #self.unanswered, 1, -1 do
+        if is_of_page[self.paths[self.unanswered[position].key]] then
+            self:add_to_path(table.remove(self.unanswered, position), 0, -1)
+        end
+    end
+end
+
+function Slots:count_answer(request)
+    request.is_answered = true
+    if #self.unanswered > 0 then
+        self:forget_unanswered(self:page_of(request))
+    end
+    if not request.is_health_check then
+        self.streak = request.key == self.streak_key and self.streak + 1 or 1
+        self.streak_key = request.key
+    end
+end
+
+-- Returns the requests that have held their slots since this time, or longer.
+function Slots:held_since(time)
+    local requests = {}
+    for request, since in pairs(self.holders) do
+        if since <= time then
+            table.insert(requests, request)
+        end
+    end
+    return requests
+end
