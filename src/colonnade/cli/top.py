@@ -12,6 +12,7 @@ from typing import Annotated
 
 import typer
 
+from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, open_session, print_json
 from colonnade.cli.common.typed_time import parse_time
@@ -48,7 +49,7 @@ def top(
         # Visitors choose the paths, and some terminals obey a control character such as U+009B.
         print_json(as_document(seen), ensure_ascii=True)
     else:
-        print("\n".join(as_lines(session.site, seen)))
+        print(with_given_options("\n".join(as_lines(session.site, seen))))
 
 
 async def _live(session: Session) -> None:
@@ -56,7 +57,7 @@ async def _live(session: Session) -> None:
     servers = [LiveServer(server, (), ()) for server in session.site.servers]
     async with live_servers(servers, session.site.access):
         async for seen in follow_top(session.layout(), servers, REFRESH_SECONDS):
-            lines = fitted(session.site, seen, shutil.get_terminal_size().lines - 1)
+            lines = map(with_given_options, fitted(session.site, seen, shutil.get_terminal_size().lines - 1))
             print(
                 HOME + NO_WRAP + "".join(f"{CLEAR_LINE}{line}\n" for line in lines) + WRAP + CLEAR_REST,
                 end="",

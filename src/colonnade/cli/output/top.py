@@ -7,7 +7,6 @@ from dataclasses import asdict
 from datetime import datetime
 from typing import Any
 
-from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.output.logs import visible
 from colonnade.model.plurals import first_few
 from colonnade.model.site import Site
@@ -109,7 +108,7 @@ def _how_to_end(site: Site, top: Top) -> Iterator[str]:
     """Yields the command for the holder of a lock, or else for the longest query."""
     suspect = lock_holder(top.connections) or next(iter(running(top.connections)), None)
     if suspect:
-        yield f"to end {suspect.pid}: {with_given_options(command_to_end(site, suspect))}"
+        yield f"to end {suspect.pid}: {command_to_end(site, suspect)}"
 
 
 def _clients(title: str, clients: Iterable[ClientSums]) -> Iterator[str]:

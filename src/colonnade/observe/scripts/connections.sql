@@ -5,7 +5,7 @@ SELECT
         'database', activity.datname,
         'pid', activity.pid,
         'role', activity.usename,
-        'limit', account.rolconnlimit,
+        'limit', login_role.rolconnlimit,
         'unit', coalesce(nullif(activity.application_name, ''), split_part(tls.client_dn, 'CN=', 2), ''),
         'state', coalesce(activity.state, 'starting'),
         'seconds', round(extract(EPOCH FROM clock_timestamp() - coalesce(activity.state_change, now())), 1),
@@ -13,6 +13,6 @@ SELECT
         'waits_for', CASE WHEN activity.wait_event_type = 'Lock' THEN pg_blocking_pids(activity.pid) ELSE '{}' END
     ) AS connection_json
 FROM pg_stat_activity AS activity
-INNER JOIN pg_roles AS account ON activity.usesysid = account.oid
+INNER JOIN pg_roles AS login_role ON activity.usesysid = login_role.oid
 LEFT JOIN pg_stat_ssl AS tls ON activity.pid = tls.pid
 WHERE activity.backend_type = 'client backend' AND activity.datname <> 'postgres';

@@ -58,5 +58,5 @@ def _result(entry: Mapping[str, Any]) -> str | None:
 
 def _is_visit(entry: Mapping[str, Any], health_paths: Mapping[str, str]) -> bool:
     """Returns False for colonnade's own requests, and for those of a monitor that asks for the health page."""
-    app = entry.get("app")
+    app = entry.get("app", "")
     return app in health_paths and entry["path"] != health_paths[app] and entry.get("agent") != OWN_AGENT

@@ -1,14 +1,15 @@
 -- Returns the app's reserve role if that has more free connections than the app's own role.
+-- noqa: disable=RF02
 WITH accounts AS (
     SELECT
-        account.oid,
-        account.rolname,
-        account.rolconnlimit - count(activity.pid) AS unused
-    FROM pg_roles AS account
+        login_role.oid,
+        login_role.rolname,
+        login_role.rolconnlimit - count(activity.pid) AS unused
+    FROM pg_roles AS login_role
     LEFT JOIN pg_stat_activity AS activity
-        ON account.oid = activity.usesysid AND activity.backend_type = 'client backend'
-    WHERE account.rolconnlimit > 0
-    GROUP BY account.oid, account.rolname, account.rolconnlimit
+        ON login_role.oid = activity.usesysid AND activity.backend_type = 'client backend'
+    WHERE login_role.rolconnlimit > 0
+    GROUP BY login_role.oid, login_role.rolname, login_role.rolconnlimit
 )
 
 SELECT reserve.rolname
