@@ -6,7 +6,8 @@ import os
 import shutil
 import subprocess
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 
 from colonnade.errors import UserError
@@ -37,6 +38,16 @@ def attempt(*argv: str) -> subprocess.CompletedProcess[str]:
 def environment(**extra: str) -> dict[str, str]:
     """The caller's environment; a user's own PATH may lack sbin, where most of these tools live."""
     return {**os.environ, "PATH": f"{os.environ.get('PATH', '')}:{ADMIN_PATH}", "LC_ALL": "C.UTF-8", **extra}
+
+
+@contextmanager
+def usual_umask() -> Iterator[None]:
+    """With a stricter mask, a machine's daemons could not read its files, nor a user's commands the lab's records."""
+    before = os.umask(0o022)
+    try:
+        yield
+    finally:
+        os.umask(before)
 
 
 def require_linux() -> None:

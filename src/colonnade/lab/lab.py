@@ -41,7 +41,7 @@ def up(spec: LabSpec, log: host.Log) -> None:
     """
     requirements.require_fit_computer()
     host.fill_machine_id()
-    with locks.lab_lock(spec.site):
+    with host.usual_umask(), locks.lab_lock(spec.site):
         owner.claim(spec)
         images = {machine: root_filesystem.image_for(spec, machine, log) for machine in spec.all}
         _delete_removed(spec, log)

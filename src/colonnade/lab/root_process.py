@@ -21,8 +21,6 @@ def main(socket_path: str) -> None:
     channel = socket.socket(socket.AF_UNIX)
     channel.connect(socket_path)
     _detach()
-    # The user's commands read the lab's records.
-    os.umask(0o022)
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)
     while received := socket.recv_fds(channel, 1, 1)[1]:
         with socket.socket(fileno=received[0]) as connection:
@@ -84,4 +82,5 @@ def _run(call: Call, log: host.Log) -> tuple[str, Any]:
 
 
 if __name__ == "__main__":
-    main(sys.argv[1])
+    with host.usual_umask():
+        main(sys.argv[1])
