@@ -85,6 +85,18 @@ def test_each_receiver_gets_one_alert(send: Any) -> None:
     assert received.alerts("firing") == [("AlertsTest", "")] * 2
 
 
+def test_the_url_of_a_webhook_can_be_a_secret(send: Any) -> None:
+    options = AlertsOptions(webhook="SLACK", watchdog="SLACK")
+    assert options.secrets == ((("webhook",), "SLACK"), (("watchdog",), "SLACK"))
+    with receiving("127.0.0.1", SMTP, HTTP) as received:
+        assert send(options, f"http://127.0.0.1:{HTTP}") == [("webhook SLACK", ""), ("watchdog SLACK", "")]
+    assert received.alerts("firing") == [("AlertsTest", "")] * 2
+    with answering() as url:
+        answers = str(send(options, f"{url}/404/s3cret"))
+    assert "404" in answers
+    assert "s3cret" not in answers
+
+
 def test_each_refusal_is_repeated_without_tokens(send: Any) -> None:
     with answering() as url, receiving("127.0.0.1", SMTP, HTTP), socket.create_server(("127.0.0.1", 0)) as silent:
         webhooks = (f"{url}/404/s3cret", f"{url}/503", f"http://127.0.0.1:{silent.getsockname()[1]}")

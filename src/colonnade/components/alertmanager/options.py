@@ -22,15 +22,26 @@ def _mail(text: str) -> str:
     return text
 
 
-def _url(text: str) -> str:
+def is_url(text: str) -> bool:
+    """Returns whether Alertmanager accepts the text as a URL."""
     try:
         parts = urlsplit(text)
         fits = parts.scheme in PORTS and bool(parts.hostname) and (parts.port or 1) > 0 and text.isprintable()
     except ValueError:
         fits = False
     # Alertmanager refuses these, which Python takes.
-    if not fits or re.search(r"^ |%(?![0-9A-Fa-f]{2})|//[^/?#]*[ \\^`{|}]", text):
-        raise wrong_value(f'expected a URL, got "{text}"', 'write it as "https://hooks.example.com/alerts"')
+    return fits and not re.search(r"^ |%(?![0-9A-Fa-f]{2})|//[^/?#]*[ \\^`{|}]", text)
+
+
+def names_secret(text: str) -> bool:
+    """Returns whether a webhook is given by the name of a secret, and not by its URL."""
+    return re.fullmatch(r"[A-Z][A-Z0-9_]*", text) is not None
+
+
+def _url(text: str) -> str:
+    if not (is_url(text) or names_secret(text)):
+        hint = 'write it as "https://hooks.example.com/alerts", or name a secret like "PAGER_URL"'
+        raise wrong_value(f'expected a URL, got "{text}"', hint)
     return text
 
 
@@ -89,7 +100,7 @@ class AlertsOptions(Table):
     webhook: Urls = Field(
         default=(),
         examples=["https://hooks.example.com/alerts"],
-        description="The URLs that get alerts as JSON in a POST.",
+        description="The URLs that get alerts as JSON in a POST. A name in capitals is a secret that holds a URL.",
     )
     slack: SecretName | None = Field(
         default=None,
@@ -100,7 +111,7 @@ class AlertsOptions(Table):
         default=None,
         examples=["https://watch.example.net/shop"],
         description="The URL of an external service that expects a POST every minute, and alerts you if no POST "
-        "arrives.",
+        "arrives. A name in capitals is a secret that holds the URL.",
     )
 
     @field_validator("smtp")
@@ -115,7 +126,14 @@ class AlertsOptions(Table):
     def secrets(self) -> tuple[tuple[tuple[str, ...], str], ...]:
         """Names of secrets, each with its place below [alerts]."""
         named = [(("slack",), self.slack), (("smtp", "password"), self.smtp.password if self.smtp else None)]
+        named += [((key,), text) for key, text in self._webhooks if names_secret(text)]
         return tuple((keys, name) for keys, name in named if name)
+
+    @property
+    def _webhooks(self) -> list[tuple[str, str]]:
+        """The key and the value of each webhook, and of the watchdog."""
+        webhooks = [("webhook", text) for text in self.webhook]
+        return [*webhooks, ("watchdog", self.watchdog)] if self.watchdog else webhooks
 
     @property
     def has_receivers(self) -> bool:
@@ -125,7 +143,7 @@ class AlertsOptions(Table):
     @property
     def destinations(self) -> tuple[tuple[str, int], ...]:
         """Hosts and ports outside the site that messages go to, but for a secret URL."""
-        urls = [urlsplit(url) for url in (*self.webhook, *((self.watchdog,) if self.watchdog else ()))]
+        urls = [urlsplit(text) for _, text in self._webhooks if not names_secret(text)]
         mail, _, port = self.smtp.host.rpartition(":") if self.smtp else ("", "", "")
         web = {(url.hostname or "", url.port or PORTS[url.scheme]) for url in urls}
         return tuple(sorted(web | ({(mail.strip("[]"), int(port))} if mail else set())))

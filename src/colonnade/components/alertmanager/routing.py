@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Any
 from urllib.parse import urlsplit
 
-from colonnade.components.alertmanager.options import IMPLICIT_TLS, AlertsOptions
+from colonnade.components.alertmanager.options import IMPLICIT_TLS, AlertsOptions, names_secret
 from colonnade.components.shared.lost_server import SITE_WARNINGS
 from colonnade.model.layout import Layout
 
@@ -28,7 +28,7 @@ def configuration(layout: Layout) -> Tree:
         {"name": "nobody"},
         {"name": "everybody", **everybody},
         {"name": "reports", **_reports(everybody)},
-        *_watchdog(options),
+        *_watchdog(layout, options),
     ]
     return {
         "templates": [TEMPLATES],
@@ -43,13 +43,12 @@ def trial_configuration(layout: Layout) -> tuple[Tree, list[str]]:
     options = layout.site.option(AlertsOptions)
     kinds = _reports(_everybody(layout, options))
     receivers: list[Tree] = [{kind: [receiver]} for kind, receivers in kinds.items() for receiver in receivers]
-    receivers += _watchdog(options)
-    # The rest of a URL may be a token.
+    receivers += _watchdog(layout, options)
     titles = [
         *(f"email {address}" for address in options.email),
-        *(f"webhook {urlsplit(url).hostname}" for url in options.webhook),
+        *(f"webhook {_title(url)}" for url in options.webhook),
         *([f"slack {options.slack}"] if options.slack else []),
-        *([f"watchdog {urlsplit(options.watchdog).hostname}"] if options.watchdog else []),
+        *([f"watchdog {_title(options.watchdog)}"] if options.watchdog else []),
     ]
     named = [{**receiver, "name": str(number)} for number, receiver in enumerate(receivers)]
     routes = [{"receiver": receiver["name"], "continue": True} for receiver in named]
@@ -97,7 +96,7 @@ def _everybody(layout: Layout, options: AlertsOptions) -> Tree:
     if options.email:
         route["email_configs"] = [_mail(layout, options, address) for address in options.email]
     if options.webhook:
-        route["webhook_configs"] = [{"url": url, "send_resolved": True} for url in options.webhook]
+        route["webhook_configs"] = [{"url": _url(layout, url), "send_resolved": True} for url in options.webhook]
     if options.slack:
         route["slack_configs"] = [_slack(layout.vault.value(options.slack) or "")]
     return route
@@ -145,7 +144,19 @@ def _slack(url: str) -> Tree:
     }
 
 
-def _watchdog(options: AlertsOptions) -> list[Tree]:
+def _watchdog(layout: Layout, options: AlertsOptions) -> list[Tree]:
     if not options.watchdog:
         return []
-    return [{"name": "watchdog", "webhook_configs": [{"url": options.watchdog, "send_resolved": False}]}]
+    url = _url(layout, options.watchdog)
+    return [{"name": "watchdog", "webhook_configs": [{"url": url, "send_resolved": False}]}]
+
+
+def _url(layout: Layout, webhook: str) -> str:
+    if names_secret(webhook):
+        return layout.vault.value(webhook) or ""
+    return webhook
+
+
+def _title(webhook: str) -> str | None:
+    """Returns what to call a webhook in messages. The rest of its URL may be a token."""
+    return webhook if names_secret(webhook) else urlsplit(webhook).hostname
