@@ -17,6 +17,7 @@ NETWORKS = ["198.51.100.0/24", "2001:db8:1::/48"]
 SAMPLES = {
     "access.*.host": ["shop.example.com"],
     "apps.*.command": ["python -m shop"],
+    "apps.*.database.readers.*.ssh_key": [DEPLOY_KEY],
     "apps.*.deploy_keys": [DEPLOY_KEY],
     "apps.*.drill.events": ["/events"],
     "apps.*.drill.read": ["/read"],
@@ -37,7 +38,7 @@ SAMPLES = {
     "apps.*.processes.*": ["python -m shop.work"],
     "apps.*.secrets": ["MAIL_KEY", "PAY_KEY"],
     "alerts.watchdog": ["https://watch.example.net/shop", "https://watch.example.net:7001/shop"],
-    "alerts.webhook": ["https://hooks.example.com/alerts", "https://hooks.example.com:7002/alerts"],
+    "alerts.webhook": ["https://hooks.example.com/alerts", "https://hooks.example.com:7002/alerts", "SLACK_URL"],
     "backups.endpoint": ["s3.example.com", "s3.example.com:9000"],
     "forward.metrics.url": ["https://metrics.example.com/write", "https://metrics.example.com:7003/write"],
     "certificates.from": ["letsencrypt", "https://acme.example.com:7004/directory"],
@@ -61,6 +62,7 @@ WORDS = ["web", "api", "shop_2", "backup", "watch", "cache", "guard", "reconnect
 NAMES = {
     "access": ["staff", "admin"],
     "apps.*.build_args": ["VERSION"],
+    "apps.*.database.readers": ["metabase", "anna"],
     "apps.*.env": ["MODE", "URL"],
     "apps.*.jobs": WORDS,
     "apps.*.processes": WORDS,

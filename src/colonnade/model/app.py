@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Literal
 
 from colonnade.model.container_image import ContainerImage
+from colonnade.model.readers import Reader
 
 FIRST_CACHE_PORT, CACHE_PORTS = 10_000, 5_000
 """Below the ports of outgoing connections (15000 to 65000), above those of the workers."""
@@ -119,6 +120,7 @@ class Database:
     extensions: tuple[str, ...] = ()
     locale: str | None = None
     """ICU's name. Only a new database gets it."""
+    readers: tuple[Reader, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,12 +14,14 @@ from colonnade.errors import UserError
 from colonnade.model.app import App, Bucket, Cache, Database, Disk, Executable, Ignored, Job, Pages, Process, Uploads
 from colonnade.model.container_image import ContainerImage
 from colonnade.model.private_apps import private_host, private_url, url_variable
+from colonnade.model.readers import Reader
 from colonnade.spec.checks import app_hosts, app_names, images, placement, uploads
 from colonnade.spec.checks.problems import Problem, nearest
 from colonnade.spec.checks.schedules import ScheduleError, check_schedule
 from colonnade.spec.clock_changes import replacement_times
 from colonnade.spec.paths import is_folder, resolve
 from colonnade.spec.tables.app_folders import UploadsTable
+from colonnade.spec.tables.app_services import DatabaseTable
 from colonnade.spec.tables.apps import AppTable
 from colonnade.spec.toml.positions import Keys
 from colonnade.spec.user_text import read_text
@@ -164,6 +166,11 @@ def build(apps: Mapping[str, AppTable], folder: Path, timeout: int, site: str) -
     )
 
 
+def _database(app: str, table: DatabaseTable) -> Database:
+    readers = tuple(Reader(app, name, **reader.model_dump()) for name, reader in sorted(table.readers.items()))
+    return Database(**table.model_dump(exclude={"readers"}), readers=readers)
+
+
 def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) -> App:
     converted = {"path", "stored_as", "host", "health", "warm", "timeout", "env", "maintenance", "static_url"}
     placed = {"servers", "workers"}
@@ -189,7 +196,7 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
             Job(name, job.command, zoned(job.at), job.limit, replacement_times(zoned(job.at)), job.servers or ())
             for name, job in sorted(app.jobs.items())
         ),
-        database=Database(**app.database.model_dump()),
+        database=_database(app.stored_as or name, app.database),
         cache=Cache(**app.cache.model_dump()),
         uploads=_uploads(app.uploads, folder) if app.uploads else None,
         disk=Disk(app.disk.path, _gigabytes(app.disk.size)) if app.disk else None,

@@ -12,6 +12,7 @@ from colonnade.components.base.faults import faults
 from colonnade.components.base.operators import KEY_FILES, operator_resources
 from colonnade.components.base.options import BaseOptions
 from colonnade.components.base.probes import probes
+from colonnade.components.base.readers import reader_resources, sshd_section
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.journals import journal_of
 from colonnade.components.shared.programs import shell_programs
@@ -90,7 +91,9 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     if layout.size(server).cloud_init:
         yield File(CLOUD_HOSTS, hosts(layout, server))
     yield File(NIGHTS, render("base", NIGHTS, days=update_days(layout, server), is_balancer=server.has(Role.LB)))
-    yield File(SSHD, sshd(layout, is_jump=server in layout.site.access.via), check="sshd -t -f {path}")
+    yield from reader_resources(layout.site, server)
+    for_operators = sshd(layout, is_jump=server in layout.site.access.via)
+    yield File(SSHD, for_operators + sshd_section(layout.site, server), check="sshd -t -f {path}")
     yield File(JOURNALD, journald(layout, server.roles))
     yield from common_resources(layout)
     for app in layout.site.apps if server.has(Role.APP) else ():

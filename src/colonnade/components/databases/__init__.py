@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components.databases.alerts import alerts
+from colonnade.components.databases.readers import reader_resources
 from colonnade.components.databases.roles import EXTENSIONS, SQL, roles_sql
 from colonnade.components.shared.postgres.extensions import extensions, extensions_of
 from colonnade.components.shared.postgres.paths import SOCKETS
@@ -30,6 +31,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield from map(Package, sorted(map(layout.postgres.package, patterns)))
     yield Directory(FOLDER)
     yield File(EXTENSIONS, script("databases", "extensions.sql"))
+    yield from reader_resources(layout.site)
     yield File(SQL, roles_sql(layout), mode=0o600, secret=True)
     yield from python_program(READ_DUMP, "databases.read_dump")
     yield File(f"{APPLY}.json", json_settings(Settings(roles=SQL, sockets=SOCKETS)))

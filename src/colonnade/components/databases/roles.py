@@ -6,6 +6,7 @@ import hashlib
 import json
 from functools import lru_cache
 
+from colonnade.components.databases.readers import readers_sql
 from colonnade.components.shared.postgres.clients import GUARD
 from colonnade.components.shared.postgres.connections import budgets
 from colonnade.components.shared.postgres.extensions import extensions_of
@@ -32,6 +33,7 @@ def roles_sql(layout: Layout) -> str:
         extensions_sql=EXTENSIONS,
     )
     body += connections_sql(layout)
+    body += readers_sql(layout.site)
     return body + f"COMMENT ON DATABASE postgres IS 'colonnade roles {fingerprint(body)}';\n"
 
 

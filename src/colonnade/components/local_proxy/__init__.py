@@ -17,6 +17,7 @@ from colonnade.components.local_proxy.paths import (
     SOCKET,
 )
 from colonnade.components.local_proxy.private_apps import private_sections, web_server_drains
+from colonnade.components.local_proxy.readers import reader_sections
 from colonnade.components.local_proxy.scripts import (
     QUEUE_SECONDS,
     has_own_replica,
@@ -211,6 +212,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     own_database = has_own_database(layout.site, server)
     is_app_server = server.has(Role.APP)
     configuration = config(layout, is_app_server, server.has(Role.WEB), threads, number, own_replica, own_database)
+    if is_app_server:
+        configuration += reader_sections(layout, CA)
     files = open_files(layout, server).value
     make_folders = make_socket_folders(layout.site) if is_app_server else ()
     return common_resources(configuration, certificate_paths, tuple(lua_scripts(layout, server)), files, make_folders)

@@ -6,6 +6,7 @@ from collections.abc import Iterable
 from functools import lru_cache
 
 from colonnade.components.local_proxy.paths import CANCEL_SOCKETS, PATRONI_SOCKET, POSITION_SOCKETS, ROOT, SOCKET
+from colonnade.components.local_proxy.readers import reading_logins
 from colonnade.components.local_proxy.session_logins import SessionLogin, session_logins
 from colonnade.components.pgbouncer.api import ENDPOINTS_USER, RECONNECT_SOCKET
 from colonnade.components.shared.concurrency import request_slots
@@ -75,7 +76,7 @@ def lua_scripts(layout: Layout, server: Server) -> Iterable[File]:
         yield File(PAGE_VERSIONS_LUA, render("local_proxy", PAGE_VERSIONS_LUA, apps=apps))
     if server.has(Role.WEB):
         yield from _request_scripts(layout)
-    yield _login_script(session_logins(layout) if server.has(Role.APP) else ())
+    yield _login_script(session_logins(layout) + reading_logins(layout) if server.has(Role.APP) else ())
 
 
 @lru_cache

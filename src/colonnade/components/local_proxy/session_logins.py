@@ -13,15 +13,23 @@ from colonnade.model.layout import Layout
 class SessionLogin:
     app: str
     user: str
+    """Names the login's backends."""
     digest: str
-    is_for_workers: bool
+    is_for_workers: bool = False
     """Whether the app's workers use sessions, and not the pool."""
+    role: str = ""
+    """In PostgreSQL, if that is not the app's."""
+    is_reader: bool = False
+
+
+def digest_of(user: str, password: str) -> str:
+    return sha256(f"{user}:{password}".encode()).hexdigest()
 
 
 def session_logins(layout: Layout) -> tuple[SessionLogin, ...]:
     unpooled = {app.name for app in layout.site.apps if app.database.pool == "session"}
     return tuple(
-        SessionLogin(app, login.user, sha256(f"{login.user}:{login.password}".encode()).hexdigest(), app in unpooled)
+        SessionLogin(app, login.user, digest_of(login.user, login.password), app in unpooled)
         for app, logins in app_logins(layout).items()
         for login in logins
     )

@@ -13,6 +13,7 @@ from colonnade.components.shared.managed import MANAGED
 from colonnade.components.shared.postgres.clients import GUARD, Client, client_name, has_own_database
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.paths import IMPORT_DATABASE, SOCKETS
+from colonnade.components.shared.postgres.readers import TUNNEL_ROLE, reading_roles
 from colonnade.components.shared.postgres.settings import needs_restart
 from colonnade.components.shared.rendering import as_yaml
 from colonnade.model.authority import Authority, trusted_path
@@ -232,7 +233,7 @@ def pg_hba(layout: Layout) -> list[str]:
         f"local {IMPORT_DATABASE} all peer map=import",
     ]
     if apps := _apps_on_socket(layout):
-        lines += [f"local {app} {app},{reserve_of(app)} peer map=proxy" for app in apps]
+        lines += [f"local {app} {app},{reserve_of(app)},{TUNNEL_ROLE} peer map=proxy" for app in apps]
         # The question for a password tells wait.lua that the lines above are in effect.
         lines.append("local postgres endpoint-check scram-sha-256")
     lines += ["local replication replicator peer map=own", "local all all reject"]
@@ -244,6 +245,8 @@ def pg_hba(layout: Layout) -> list[str]:
     for server in layout.with_role(Role.APP):
         for app in layout.site.apps:
             lines.append(f"hostssl {app.name} {reserve_of(app.name)} {_host(server)} cert map=apps")
+        for database, role in reading_roles(layout.site):
+            lines.append(f"hostssl {database} {role} {_host(server)} cert map=apps")
         lines.append(f"hostssl postgres {GUARD} {_host(server)} cert map=apps")
         # No such role exists. wait.lua hangs up when it is asked for a password, which PostgreSQL does not log.
         lines.append(f"hostnossl postgres endpoint-check {_host(server)} scram-sha-256")
@@ -255,7 +258,8 @@ def pg_ident(layout: Layout) -> list[str]:
     """Who a user of the system, or the server that a certificate names, may be in PostgreSQL."""
     peers = [f"peers {peer.name} {user}" for peer in layout.with_role(Role.DB) for user in ("replicator", "rewind")]
     apps = [role for app in layout.site.apps for role in (app.name, reserve_of(app.name))]
-    roles = {Client.POOLS: layout.site.databases, Client.SESSIONS: apps, Client.MIGRATIONS: (*apps, GUARD)}
+    reading = dict.fromkeys(role for _, role in reading_roles(layout.site))
+    roles = {Client.POOLS: layout.site.databases, Client.SESSIONS: (*apps, *reading), Client.MIGRATIONS: (*apps, GUARD)}
     clients = [
         f"apps {client_name(client, server)} {role}"
         for server in layout.with_role(Role.APP)
@@ -264,6 +268,8 @@ def pg_ident(layout: Layout) -> list[str]:
     ]
     importers = [f"import postgres {app.name}" for app in layout.site.apps]
     proxy = [f"proxy {ENDPOINTS_USER} {role}" for app in _apps_on_socket(layout) for role in (app, reserve_of(app))]
+    if proxy:
+        proxy.append(f"proxy {ENDPOINTS_USER} {TUNNEL_ROLE}")
     return ["own postgres replicator", *importers, *proxy, *peers, *clients]
 
 

@@ -10,6 +10,7 @@ from difflib import get_close_matches
 from colonnade.components.shared.postgres.connections import least_limit, needed_connections, stated_connections
 from colonnade.components.shared.postgres.extensions import CRON, OTHER_NAMES, extensions
 from colonnade.components.shared.postgres.options import PatroniOptions
+from colonnade.components.shared.postgres.readers import has_replicas, readers_of
 from colonnade.components.shared.postgres.settings import settings
 from colonnade.model.design import Note
 from colonnade.model.postgres import DEFAULT
@@ -94,6 +95,9 @@ def connection_problems(site: Site) -> Iterator[Problem]:
 
 
 def notes(site: Site) -> Iterator[Note]:
+    if readers_of(site) and not has_replicas(site):
+        text = "readers use the primary, because the site has no replica: their queries can slow the app"
+        yield Note("warning", f"{text}, and they can send NOTIFY and call the app's SECURITY DEFINER functions")
     for name, value in site.option(PatroniOptions).settings.items():
         if name in OWNED or name.startswith("recovery_target"):
             yield Note("warning", f"{name} in [postgres] settings has no effect: Patroni sets it")

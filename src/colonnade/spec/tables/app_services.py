@@ -8,7 +8,7 @@ from pydantic import Field
 
 from colonnade.components.shared.spec_table import Table
 from colonnade.components.valkey.api import CacheSize, Policy
-from colonnade.spec.tables.values import EVENTS, EXTENSION, LOCALE
+from colonnade.spec.tables.values import EVENTS, EXTENSION, LOCALE, NAME, TABLE, PublicKey
 
 
 class CacheTable(Table):
@@ -38,6 +38,19 @@ class CacheTable(Table):
     )
 
 
+class ReaderTable(Table):
+    """A person or a tool that reads the app's database through an SSH tunnel."""
+
+    ssh_key: PublicKey = Field(description="The public SSH key of the reader. The key opens no shell.")
+    tables: tuple[Annotated[str, Field(pattern=TABLE)], ...] | None = Field(
+        default=None,
+        examples=[["orders", "sales.regions"]],
+        description="The tables and views that the reader may read. Without the key, all tables of the app.",
+    )
+    connections: int = Field(default=5, ge=1, le=50, description="The most connections to each database server.")
+    limit: int = Field(default=900, ge=1, le=86400, description="The seconds that a query or a transaction may take.")
+
+
 class DatabaseTable(Table):
     """The app's database in PostgreSQL."""
 
@@ -65,4 +78,7 @@ class DatabaseTable(Table):
         examples=["en-US"],
         description="The ICU locale by which a new database sorts text. Without the key, the database sorts by code "
         "point.",
+    )
+    readers: dict[Annotated[str, Field(pattern=NAME)], ReaderTable] = Field(
+        default_factory=dict, description="The people and tools outside the site that may read the database, by name."
     )

@@ -41,6 +41,7 @@ CALENDAR = (
 OPERATOR = r"^[A-Za-z][A-Za-z0-9_-]{0,31}$"
 LOGIN = r"^[a-z_][a-z0-9_-]*$"
 EVENTS = r"^[KEg$lshzxetmdnA]+$"
+TABLE = r"^([A-Za-z0-9_ -]{1,63}\.)?[A-Za-z0-9_ -]{1,63}$"
 EXTENSION = r"^[a-z0-9_-]{1,63}$"
 PACKAGE = r"^[a-z0-9][a-z0-9+.-]{0,99}[a-z0-9+]$"
 LOCALE = r"^[a-z]{2,3}(-[A-Za-z0-9]{1,8}){0,12}$"
@@ -73,6 +74,7 @@ RULES = {
     CALENDAR: 'a point in time as systemd.time(7) has it, like "*-*-* 03:00" or "hourly"',
     LOGIN: 'a user name, like "deploy"',
     EVENTS: 'letters of notify-keyspace-events, like "Ex"',
+    TABLE: 'the name of a table without quotes, like "orders" or "sales.orders"',
     EXTENSION: 'the name of an extension, like "vector"',
     PACKAGE: 'the name of a Debian package, like "libmagic1"',
     LOCALE: 'a language with a hyphen before its region, like "en-US"',

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from functools import lru_cache
 
 from colonnade.components.shared.postgres.options import PatroniOptions
+from colonnade.components.shared.postgres.readers import readers_of
 from colonnade.components.shared.postgres.settings import settings
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Site, runs_on
@@ -65,7 +66,8 @@ def least_limit(site: Site, database: str) -> int:
 
 def needed_connections(site: Site) -> int:
     stated = _stated_limits(site)
-    return RESERVED + sum(stated.get(name, least_limit(site, name)) for name in site.databases)
+    of_readers = sum(reader.connections for reader in readers_of(site))
+    return RESERVED + of_readers + sum(stated.get(name, least_limit(site, name)) for name in site.databases)
 
 
 @lru_cache(maxsize=16)

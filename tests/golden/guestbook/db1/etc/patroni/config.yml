@@ -153,9 +153,11 @@ postgresql:
   - hostssl web web 10.0.0.31/32 cert map=apps
   - hostssl web web 10.0.0.32/32 cert map=apps
   - hostssl web web-reserve 10.0.0.31/32 cert map=apps
+  - hostssl web tunnel-read-only 10.0.0.31/32 cert map=apps
   - hostssl postgres migration-guard 10.0.0.31/32 cert map=apps
   - hostnossl postgres endpoint-check 10.0.0.31/32 scram-sha-256
   - hostssl web web-reserve 10.0.0.32/32 cert map=apps
+  - hostssl web tunnel-read-only 10.0.0.32/32 cert map=apps
   - hostssl postgres migration-guard 10.0.0.32/32 cert map=apps
   - hostnossl postgres endpoint-check 10.0.0.32/32 scram-sha-256
   pg_ident:
@@ -170,12 +172,14 @@ postgresql:
   - apps pgbouncer@app1 web
   - apps sessions@app1 web
   - apps sessions@app1 web-reserve
+  - apps sessions@app1 tunnel-read-only
   - apps migrations@app1 web
   - apps migrations@app1 web-reserve
   - apps migrations@app1 migration-guard
   - apps pgbouncer@app2 web
   - apps sessions@app2 web
   - apps sessions@app2 web-reserve
+  - apps sessions@app2 tunnel-read-only
   - apps migrations@app2 web
   - apps migrations@app2 web-reserve
   - apps migrations@app2 migration-guard

@@ -1,10 +1,16 @@
 -- managed by colonnade: change colonnade.toml and apply, not this file
 -- An app's login for a session of its own. PostgreSQL knows no passwords: this checks the app's, and the proxy then shows
--- a certificate. The role and the database are the app's whatever the client has asked for; all else passes as it is.
+-- a certificate. The role and the database are the login's whatever the client has asked for; all else passes as it is.
 
 -- By the SHA-256 of `USER:PASSWORD`. Passwords are random, so that a fast hash is enough.
 local LOGINS = {
     ["e24ff65ade261a73c8d146ec8d6894998b47fa82832411e5c29bbd6612214493"] = { app = "web", name = "web" },
+    ["741fe94c69c386f40763c2d66531a3252318dde05dd327502cf4dfb514747767"] = {
+        app = "web",
+        name = "web",
+        role = "tunnel-read-only",
+        is_reader = false,
+    },
 }
 
 local CANCEL, WANTS_TLS, WANTS_GSS = 80877102, 80877103, 80877104
@@ -118,20 +124,25 @@ core.register_action("login", { "tcp-req" }, function(txn)
     -- `colonnade exec` asks for the app's reserve role while the app has no connection left.
     local user, suffixes = (asked.user or ""):gsub("%-reserve$", "")
     local login = LOGINS[txn.sc:hex(txn.c:sha2(user .. ":" .. password:match("^[^\0]*"), 256)):lower()]
-    if not login then
+    local is_port_of_readers = txn.f:fe_name() == "readers"
+    if not login or (login.is_reader or false) ~= is_port_of_readers then
         return refuse(txn, "28P01", 'password authentication failed for user "' .. user .. '"')
     end
     local database = asked.database or login.app
     if database ~= login.app and database ~= login.app .. "_replica" then
         return refuse(txn, "3D000", 'database "' .. database .. '" does not exist; this app has "' .. login.app .. '"')
     end
-    local role = suffixes == 1 and login.app .. "-reserve" or login.app
+    local role = login.role or (suffixes == 1 and login.app .. "-reserve" or login.app)
     txn.req:prepend(message("", version .. "user\0" .. role .. "\0database\0" .. login.app .. "\0" .. others .. "\0"))
     txn:set_var("txn.app", login.app)
     txn:set_var("txn.login", login.name)
     if database ~= login.app then
         txn:set_var("txn.reads", true)
     end
+end)
+
+core.register_action("refuse_without_replica", { "tcp-req" }, function(txn)
+    refuse(txn, "57P03", "no replica is up to date, and readers do not use the primary: try again later")
 end)
 
 -- PostgreSQL checks a role's limit just after it has accepted the login.

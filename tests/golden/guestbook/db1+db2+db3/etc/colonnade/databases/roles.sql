@@ -34,4 +34,14 @@ ALTER ROLE "web-reserve" LOGIN NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION
 ALTER ROLE "web-reserve" SET role = "web";
 ALTER ROLE "web-reserve" SET pg_stat_statements.track_utility = off;
 ALTER ROLE "web-reserve" SET pg_stat_statements.track_planning = off;
-COMMENT ON DATABASE postgres IS 'colonnade roles 5dea890965ac9e63';
+-- For `colonnade db tunnel --read-only`. A GUI opens up to twenty connections.
+SELECT 'CREATE ROLE "tunnel-read-only"' WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'tunnel-read-only') \gexec
+ALTER ROLE "tunnel-read-only" LOGIN NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION PASSWORD NULL CONNECTION LIMIT 25;
+ALTER ROLE "tunnel-read-only" SET default_transaction_read_only = on;
+ALTER ROLE "tunnel-read-only" SET pg_stat_statements.track_utility = off;
+ALTER ROLE "tunnel-read-only" SET pg_stat_statements.track_planning = off;
+ALTER ROLE "tunnel-read-only" BYPASSRLS;
+GRANT pg_read_all_data TO "tunnel-read-only";
+GRANT CONNECT ON DATABASE "web" TO "tunnel-read-only";
+\connect postgres
+COMMENT ON DATABASE postgres IS 'colonnade roles 1dcd31794c99ae8b';
