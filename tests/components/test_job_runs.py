@@ -6,12 +6,13 @@ import shlex
 import signal
 import subprocess
 import sys
+import time
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 
-from colonnade.onhost.programs.app import job_runs, run_job
+from colonnade.onhost.programs.app import job_runs, measure_jobs, run_job
 from colonnade.onhost.programs.app.job_runs import SILENCE
 from colonnade.onhost.programs.app.run_job import HEARTBEAT, TERM, claim_run, send_heartbeats
 from tests.components.test_lease import CLIENT, DatabaseError
@@ -47,7 +48,7 @@ def retry_transaction(timeout, *statements, **values):
         print("recorded", values["status"], flush=True)
     if CLAIM in statements:
         return [(values["token"], "a", True, "")]
-    return [(False,)] if IS_OFF in statements else None
+    return [(False,)] if IS_OFF in statements or AHEAD in statements else None
 
 def due_time(schedule, second):
     return 1000
@@ -90,6 +91,20 @@ def test_a_job_that_is_stopped_finishes_behind_its_script_before_its_end_is_reco
         (tmp_path / "go").touch()
         assert unit.main.wait(30) == 128 + signal.SIGTERM
         assert unit.lines() == ["ready", "SIGTERM", *FINISHED, "recorded -15"]
+
+
+def test_a_job_that_is_cut_off_has_failed_although_it_exits_with_0(tmp_path):
+    with running_unit(tmp_path, *run_job_words("now", "exec ./pool")) as unit:
+        unit.main.terminate()
+        wait_until(lambda: "SIGTERM" in unit.lines())
+        (tmp_path / "go").touch()
+        assert unit.main.wait(30) == 128 + signal.SIGTERM
+        assert unit.lines()[-2:] == ["ends with 0", "recorded -15"]
+
+
+def test_a_server_whose_clock_is_ahead_leaves_the_job_to_the_others():
+    done = finished("daily", "echo sent", "seconds_ahead = lambda job, scheduled: 3600")
+    assert done.stdout == "mail: not run, because this server's clock is 3600 s ahead of the database's: correct it\n"
 
 
 def test_the_kernel_kills_a_run_whose_heartbeats_fail(tmp_path):
@@ -203,3 +218,29 @@ def test_a_failed_heartbeat_extends_nothing_and_a_run_without_its_row_ends(runs)
     runs.postgres.sql(f"{connections} true", "postgres")
     runs.postgres.sql("DELETE FROM colonnade.runs")
     assert runs.heartbeat("first") == 0
+
+
+@pytest.mark.lab
+def test_runs_of_a_clock_that_was_ahead_block_and_hide_nothing(runs):
+    second = int(time.time())
+    assert 3000 < run_job.seconds_ahead("mail", second + 3600) <= 3600
+    runs.run_transaction(
+        run_job.SCHEMA,
+        "INSERT INTO colonnade.runs SELECT 'mail', t, 'a', t::text, t, t, t, 0 "
+        "FROM generate_series(now() + interval '1 h', now() + interval '3 h', '1 min') AS t",
+    )
+    assert runs.run_transaction(measure_jobs.LAST_RUNS, silence=SILENCE) == []
+    assert claim_run("mail", second, "first") == 0
+    assert runs.heartbeat("first") == TERM
+    runs.run_transaction(run_job.ENDED, token="first", status=0)
+    assert claim_run("mail", second, "again") is None
+
+
+@pytest.mark.lab
+def test_a_run_that_was_lost_in_the_future_expires_as_any_other(runs):
+    claim_run("mail", time.time() + 3600, "lost")
+    runs.wait(-3600)
+    assert claim_run("mail", 60, "first") is None
+    runs.wait(SILENCE)
+    assert claim_run("mail", 120, "second") is not None
+    assert runs.heartbeat("second") == TERM

@@ -7,7 +7,8 @@ SELECT
 WHERE
     NOT EXISTS (
         SELECT 1 FROM colonnade.runs
-        WHERE job = %(job)s AND point >= to_timestamp(%(point)s)
+        -- A time in the future is of a clock that was ahead, and keeps no other time from running.
+        WHERE job = %(job)s AND point BETWEEN to_timestamp(%(point)s) AND greatest(now(), to_timestamp(%(point)s))
     )
     AND NOT EXISTS (
         SELECT 1 FROM colonnade.runs

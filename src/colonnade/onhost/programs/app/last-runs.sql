@@ -6,4 +6,5 @@ SELECT
         WHERE status <> 0 OR (ended IS NULL AND alive < now() - make_interval(secs => %(silence)s))
     )) AS failed
 FROM colonnade.runs
+WHERE alive <= clock_timestamp()
 GROUP BY job

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 import sys
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -43,7 +44,10 @@ def samples(app: str, runs: dict[str, list[float]], is_off: bool) -> Iterator[Sa
         last_seen, succeeded, failed = runs.get(parse_unit(timer.name).name, (0, 0, 0))
         moments = {"success": succeeded, "failure": failed}
         schedule = re.findall("(?m)^OnCalendar=(.*)", text)[0]
-        if not is_off and (times := next_times(schedule, max(last_seen, timer.stat().st_mtime))):
+        written = timer.stat().st_mtime
+        # A timer that was written while the clock was ahead would hide all missed runs until then.
+        since = max(last_seen, written) if written <= time.time() else last_seen or time.time()
+        if not is_off and (times := next_times(schedule, since)):
             moments["due"] = times[0]
         for kind, moment in moments.items():
             yield Sample(f"colonnade_job_{kind}_timestamp_seconds", round(moment, 3), {"app": app, "name": timer.stem})

@@ -32,12 +32,16 @@ TERM = SILENCE - HEARTBEAT
 # How far back to look for the latest scheduled time. Frequent jobs need only the first.
 SPANS = (90, 3600, 86400, 32 * 86400, 367 * 86400, 5 * 366 * 86400)
 DAY = 86400
+# Seconds by which a server's clock may be ahead of the database's clock.
+LARGEST_SKEW = 300
 # Exit status of a run by hand while another run is active (EX_TEMPFAIL).
 ALREADY_RUNS = 75
 
 SCHEMA = read_sql(__name__, "create-runs.sql")
 # One server at a time.
 LOCK = "SELECT pg_advisory_xact_lock(hashtext('colonnade.runs/' || %(job)s))"
+CORRECT = read_sql(__name__, "correct-alive.sql")
+AHEAD = "SELECT (%(point)s - extract(EPOCH FROM now()))::float"
 CLAIM = read_sql(__name__, "claim-run.sql")
 LATEST = read_sql(__name__, "latest-run.sql")
 DELETE_OLD = read_sql(__name__, "delete-old-runs.sql")
@@ -57,6 +61,10 @@ def main(job: str, schedule: str, *command: str) -> None:
     if not by_hand and is_off(job):
         print(f"{job}: not run, because the database is a copy: colonnade db start-jobs")
         return
+    ahead = seconds_ahead(job, scheduled)
+    if ahead > LARGEST_SKEW:
+        print(f"{job}: not run, because this server's clock is {ahead:.0f} s ahead of the database's: correct it")
+        sys.exit(1 if by_hand else 0)
     token = os.urandom(16).hex()
     if (began := claim_run(job, scheduled, token)) is None:
         sys.exit(ALREADY_RUNS if by_hand else 0)
@@ -106,6 +114,11 @@ def is_off(job: str) -> bool:
     return bool(require_rows(job, IS_OFF)[0][0])
 
 
+def seconds_ahead(job: str, scheduled: float) -> float:
+    """Returns how far a time lies in the future by the database's clock."""
+    return float(require_rows(job, AHEAD, point=scheduled)[0][0])
+
+
 def require_rows(job: str, /, *statements: str, **values: object) -> Rows:
     rows = retry_transaction(DATABASE_TIMEOUT, *statements, **values)
     if rows is None:
@@ -121,7 +134,7 @@ def claim_run(job: str, scheduled: float, token: str) -> float | None:
     server = os.environ.get("COLONNADE_SERVER") or socket.gethostname()
     values = {"job": job, "point": scheduled, "server": server, "token": token, "silence": SILENCE}
     while True:
-        began, rows = now(), require_rows(job, LOCK, SCHEMA, CLAIM, ALIVE, DELETE_OLD, LATEST, **values)
+        began, rows = now(), require_rows(job, LOCK, SCHEMA, CORRECT, CLAIM, ALIVE, DELETE_OLD, LATEST, **values)
         owner, runner, is_active, when = rows[0]
         if owner != token:
             print(f"{job}: {runner} {'runs' if is_active else 'ran'} it, for {when} UTC")
@@ -139,14 +152,17 @@ def run(command: tuple[str, ...], members: Members) -> int:
     signal.signal(signal.SIGINT, lambda number, frame: process.send_signal(number))
     while process.poll() is None and not signals:
         time.sleep(LOOK_EVERY)
+    is_cut_off = process.returncode is None
     stop_unit(process.pid, members)
-    return process.wait()
+    status = process.wait()
+    # A program that stops gracefully exits with 0, although it has not done all its work.
+    return -signal.SIGTERM.value if is_cut_off and status == 0 else status
 
 
 def send_heartbeats(job: str, token: str, timer: KillTimer, ended: threading.Event) -> None:
     """Renews the run's row, and its term with each answer. Without its row, nothing keeps another run from starting."""
     while not ended.wait(HEARTBEAT):
-        began, rows = now(), retry_transaction(0, ALIVE, token=token)
+        began, rows = now(), retry_transaction(0, ALIVE, token=token, silence=SILENCE)
         if ended.is_set():
             return
         if rows is None:
