@@ -11,6 +11,7 @@ from colonnade.apply.drain.plan import drains_of
 from colonnade.apply.drain.preconditions import require_tier_survives
 from colonnade.apply.drain.status import status_script
 from colonnade.errors import UserError
+from colonnade.model.probe import Status
 from tests.readings import all_well, lost
 from tests.sites import designed, example
 
@@ -37,6 +38,13 @@ def test_the_last_one_in_rotation_stays() -> None:
         require_tier_survives(site, all_well(site), frozenset({("app", "app1")}), app2, {"app"})
     with pytest.raises(UserError, match="nothing would be left of the app servers"):
         require_tier_survives(site, lost(all_well(site), "app1"), frozenset(), app2, {"app"})
+
+
+def test_a_server_with_slow_checks_is_not_called_down() -> None:
+    site = example("guestbook")
+    late = tuple(replace(reading, status=Status.UNKNOWN, is_late=True) for reading in all_well(site)["app1"])
+    with pytest.raises(UserError, match=r"unknown whether other app servers take work: .* on app1"):
+        require_tier_survives(site, {**all_well(site), "app1": late}, frozenset(), site.by_name["app2"], {"app"})
 
 
 def test_one_database_of_three_may_be_drained_at_a_time() -> None:
