@@ -12,6 +12,8 @@ from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.valkey import ask, ask_sentinel, has_begun_failover
 
 CATCH_UP_SECONDS, FAILOVER_SECONDS = 3, 11
+# Each proxy leaves a paused primary after two checks. From then on, new connections wait there for the next primary.
+PROXIES_LEAVE_SECONDS = 1.2
 
 
 def hand_over_caches(address: str, apps: list[str]) -> None:
@@ -29,9 +31,12 @@ def _hand_over(address: str, app: str) -> str:
         # The pause ends by itself if this step does not get to its end.
         ask(app, "CLIENT", "PAUSE", "20000", "WRITE")
         paused, deadline = ask(app, "INFO", "replication"), time.monotonic() + CATCH_UP_SECONDS
+        time.sleep(PROXIES_LEAVE_SECONDS)
         # If a replica stays behind, Sentinel prefers another.
         while is_replica_behind(paused, ask(app, "INFO", "replication")) and time.monotonic() < deadline:
             time.sleep(0.1)
+        # Once its replicas have left, this server would answer NOREPLICAS.
+        ask(app, "CLIENT", "KILL", "USER", app)
         if not has_begun_failover(answer := ask_sentinel("FAILOVER", app)):
             return f"{app}: {answer.strip() or 'Sentinel does not answer'}"
         deadline = time.monotonic() + FAILOVER_SECONDS
