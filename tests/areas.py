@@ -145,9 +145,9 @@ AREAS = {
         "components/haproxy/*page?cache components/local_proxy/files/etc/colonnade/endpoints/page-versions",
     ),
     "extensions": Area(
-        _in("daemons", "valkey") + _in("lab/extensions", "extensions valkey"),
+        _in("daemons", "valkey lost_clients") + _in("lab/extensions", "extensions valkey"),
         "components/databases components/shared/postgres/extensions components/valkey/files */patch/extensions "
-        "onhost/programs/valkey onhost/lib/valkey onhost/steps/cache_hand_over",
+        "onhost/programs/valkey onhost/lib/valkey onhost/steps/cache_hand_over onhost/programs/patroni/lost_clients",
     ),
     "failover": Area(
         _in("lab/guestbook", "watching site fast_failover"),
