@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 
+from colonnade.components.local_proxy.paths import CONFIG, SOCKET
 from colonnade.components.valkey import FORGET, STATE, WITHOUT_MAJORITY
 from colonnade.components.valkey.instance import GUARD
 from colonnade.model.recovery import FIRST_CACHE, LOST, ONLY_SERVER
@@ -16,6 +18,51 @@ from tests.daemons import servers
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
+# A producer and a consumer that connect again at once, until the file /run/end exists. Prints what they have met.
+CLIENTS = """
+import json, os, re, socket, threading, time
+user, password, port = re.search(r'\\nREDIS_URL="redis://(.*):(.*)@.*:([0-9]+)', open("/run/web.env").read()).groups()
+met = {"errors": [], "accepted": [], "taken": []}
+
+def run(command):
+    while not os.path.exists("/run/end"):
+        try:
+            with socket.create_connection(("127.0.0.1", port)) as connection, connection.makefile() as answers:
+                connection.sendall(f"AUTH {user} {password}\\r\\n".encode())
+                line = answers.readline()
+                while line and not os.path.exists("/run/end"):
+                    task = str(time.monotonic())
+                    connection.sendall(f"{command.format(task)}\\r\\n".encode())
+                    line = answers.readline()
+                    if line.startswith("*2"):
+                        met["taken"].append([answers.readline() for _ in range(4)][3].strip())
+                        continue
+                    if line.startswith(":"):
+                        met["accepted"].append(task)
+                    elif line.startswith("-"):
+                        met["errors"].append(line)
+                    time.sleep(0.02)
+        except OSError:
+            time.sleep(0.02)
+
+threads = [threading.Thread(target=run, args=(command,)) for command in ("LPUSH tasks {}", "BRPOP tasks 1")]
+for action in (threading.Thread.start, threading.Thread.join):
+    list(map(action, threads))
+print(json.dumps(met))
+"""
+# Looks at the queues twice, 500 s apart by its own clock. The commands of its input run in between.
+LOOKS = f"""
+import json, re, sys
+sys.path.insert(0, re.search('insert.0, "(.*)"', open("{GUARD}").read())[1])
+from colonnade.onhost.programs.valkey import queues
+with queues.connect("web", json.load(open("{GUARD}.json"))) as valkey:
+    databases = queues.look(valkey, dict(), 0)
+    for line in sys.stdin:
+        valkey.call(*line.split())
+    for sample in queues.samples("web", queues.look(valkey, databases, 500), 500):
+        if "stalled" in sample.name:
+            print(sample.labels["queue"], sample.value)
+"""
 
 
 def start(server):
@@ -149,3 +196,80 @@ def test_the_only_cache_stays_the_primary_when_empty_servers_are_listed_first(ro
         start_sentinel(only)
         assert await_primary(members) == only
         assert [member.run(f"{ASK} web GET key") for member in members] == ["kept"] * 3
+
+
+def test_a_hand_over_shows_the_clients_of_the_proxy_no_error_and_loses_no_task(root, tmp_path, monkeypatch):
+    monkeypatch.setattr(servers, "COMPONENTS", (*servers.COMPONENTS, "valkey", "app"))
+    with servers.containers(root, servers.designed_site(tmp_path, "abc")) as started:
+        members, first = list(started.values()), started["a"]
+        for member in members:
+            member.start("guard", f"{GUARD} web")
+            start(member)
+        folders = re.findall(r"bind unix@(\S+)/", first.run(f"cat {CONFIG}"))
+        first.run(f"mkdir -p $(dirname {SOCKET}) {' '.join(folders)}; cp /etc/colonnade/apps/web.env /run")
+        primary = await_primary(members)
+        first.start("proxy", f"haproxy -db -f {CONFIG}")
+        until(lambda: first.log("proxy").count("Server cache-web/") >= 2, "the proxy does not leave the replicas")
+        first.write("/run/clients.py", CLIENTS)
+        first.start("clients", "python3 /run/clients.py")
+
+        def has_clients():
+            return "cmd=lpush" in primary.run(f"{ASK} web CLIENT LIST USER web")
+
+        for _ in range(2):
+            until(has_clients, "the producer does not reach the primary")
+            answer = primary.run(COMMAND, payload(hand_over_caches, primary.address, ["web"]))
+            assert json.loads(answer) == {"answer": None}
+            primary = await_primary(members)
+        until(has_clients, "the producer does not come back")
+        first.run("touch /run/end")
+        until(lambda: bool(first.log("clients")), "the clients do not end")
+        met, left = json.loads(first.log("clients")), primary.run(f"{ASK} web LRANGE tasks 0 -1").split()
+        assert met["errors"] == []
+        assert sorted(met["accepted"]) == sorted(met["taken"] + left)
+
+        # A primary without replicas refuses writes. Its connections end long before those of a silent primary.
+        first.run("rm /run/end")
+        first.start("clients", "python3 /run/clients.py")
+        until(has_clients, "the producer does not reach the primary")
+        for replica in set(members) - {primary}:
+            kill(replica, "sentinel", "valkey")
+        until(lambda: not has_clients(), "the proxy keeps the connections", 20)
+
+
+def test_a_queue_is_stalled_only_while_no_task_leaves_it(root, tmp_path, monkeypatch):
+    monkeypatch.setattr(servers, "COMPONENTS", (*servers.COMPONENTS, "valkey"))
+    with servers.containers(root, servers.designed_site(tmp_path, "a")) as started:
+        only = started["a"]
+        only.run(f"mkdir -p /run/valkey-web; touch {ONLY_SERVER}")
+        start_valkey(only)
+        before = """
+            EVAL "for number = 1, 3000 do server.call('SET', number, 1) end" 0
+            LPUSH mail '{"delivery_tag":1}'
+            LPUSH queue:songs a b
+            RPUSH rq:queue:grows a b
+            RPUSH rq:queue:grows:intermediate a
+            RPUSH rq:queue:long a b c
+            RPUSH rq:queue:emptied a
+            RPUSH "rq:queue:\\xff" a
+            ZADD arq:queue 99999999999999 later
+            ZADD huey.redis.moves 0 a 0 b
+            SELECT 3
+            ZADD huey.redis.shop 0 a
+        """
+        between = """SELECT 0
+            RPUSH rq:queue:grows c
+            LPOP rq:queue:long
+            RPUSH rq:queue:long d e f
+            LPOP rq:queue:emptied
+            ZPOPMIN huey.redis.moves
+            ZADD huey.redis.moves 0 c 0 d"""
+        only.run(f"{ASK} web", before.encode())
+        only.write("/run/looks.py", LOOKS)
+        assert dict(map(str.split, only.run("python3 /run/looks.py", between.encode()).splitlines())) == {
+            **dict.fromkeys(("mail", "rq:queue:grows", "huey.redis.shop", ascii("rq:queue:\udcff")), "500"),
+            **dict.fromkeys(("rq:queue:long", "huey.redis.moves"), "0"),
+        }
+        only.start("guard", f"{GUARD} web")
+        line = 'colonnade_queue_tasks{app="web",db="0",queue="rq:queue:long"} 5'
+        until(lambda: only.succeeds(f"grep -qF '{line}' /var/lib/colonnade-metrics/queues-web.prom"), "no metrics")

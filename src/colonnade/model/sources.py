@@ -9,7 +9,7 @@ from pathlib import Path
 ROOT = Path(__file__).parents[2]
 # Far faster than parsing. A program that lacks a module fails in the tests.
 IMPORT = re.compile(r"^ *from (colonnade[\w.]*) import (?:\(([^)]*)\)|(.*))$", re.MULTILINE)
-READS_SQL = re.compile(r'read_sql\(__name__, "([\w-]+\.sql)"\)')
+READS_SQL = re.compile(r'read_sql\(__name__, "([\w-]+\.(?:sql|lua))"\)')
 
 
 @cache

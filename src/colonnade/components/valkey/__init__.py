@@ -34,8 +34,9 @@ from colonnade.model.probe import Reading, Status
 from colonnade.model.recovery import FIRST_CACHE, LOST, ONLY_SERVER
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
 from colonnade.model.site import Role, Server, Site
+from colonnade.onhost.lib.metrics import FOLDER
 from colonnade.onhost.lib.valkey import ASK, ASK_SENTINEL, ROOT
-from colonnade.onhost.programs.valkey import guard_password
+from colonnade.onhost.programs.valkey import connection
 from colonnade.onhost.programs.valkey.settings import Settings
 from colonnade.onhost.steps.cache_hand_over import hand_over_caches
 
@@ -78,6 +79,7 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     for name in ("valkey-server", "valkey-sentinel", "valkey-tools"):
         yield Package(name)
+    yield Directory(FOLDER)
     yield Directory(ROOT)
     yield Directory(f"{ROOT}/apps")
     yield Directory(f"{DATA}/apps", group="valkey", mode=0o750)
@@ -135,7 +137,7 @@ def _files(layout: Layout, server: Server) -> Iterable[File]:
     yield File(f"{ROOT}/settings.json", json_settings(settings))
     for path, program in PROGRAMS.items():
         yield from python_program(path, f"valkey.{program}")
-    guard: guard_password.Settings = {
+    guard: connection.Settings = {
         "address": server.address,
         "ca": layout.certificate("valkey", server).ca_path,
         "user": users.OPERATOR,
@@ -145,7 +147,7 @@ def _files(layout: Layout, server: Server) -> Iterable[File]:
     yield File(f"{GUARD}.json", json_settings(guard), mode=0o600, secret=True)
     only_server = ONLY_SERVER if site.has_one_server else None
     for path in (DROP_IN, SENTINEL_DROP_IN, GUARD_UNIT):
-        yield File(path, render("valkey", path, state=STATE, program=GUARD, only_server=only_server))
+        yield File(path, render("valkey", path, state=STATE, program=GUARD, only_server=only_server, metrics=FOLDER))
 
 
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:

@@ -8,6 +8,8 @@ from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity, recent
 
 PRIMARIES = 'redis_instance_info{role="master"}'
+# Seconds. With the alert's delay, all workers of a queue may be busy with long tasks for ten minutes.
+STALLED = 480
 
 
 def alerts(layout: Layout) -> Iterable[Rule]:
@@ -31,6 +33,17 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         f"Valkey{of} on {{{{ $labels.server }}}} is nearly full",
         "{{ $value | humanizePercentage }} of its memory is used. Next it drops keys, or as a queue refuses writes.",
         for_="10m",
+    )
+    stalled = f"colonnade_queue_stalled_seconds > {STALLED} and on (server, app) {PRIMARIES}"
+    yield AlertRule(
+        "QueueStuck",
+        f"max by (app, queue) ({stalled}) unless on (app) colonnade_app_paused == 1",
+        Severity.WARNING,
+        "cache",
+        "no process takes tasks from the queue {{ $labels.queue }} of {{ $labels.app }}",
+        "Tasks wait there, and none has left for {{ $value | humanizeDuration }}.",
+        # After a pause, the processes start and the queue is measured again in that time.
+        for_="2m",
     )
 
 

@@ -40,6 +40,11 @@ local function has_pooled_connections(name)
     return false
 end
 
+-- Libraries connect again after a closed connection, but many end or hang at READONLY or NOREPLICAS.
+local function refuses_writes(backend, server)
+    return backend:find("^cache%-") and (server:get_stats()["check_status"] or ""):find("L7STS")
+end
+
 local function watch(backend, name, server)
     local changes = 0
     server:event_sub({ "SERVER_UP", "SERVER_DOWN" }, function(event)
@@ -58,6 +63,9 @@ local function watch(backend, name, server)
             end
             local since = now()
             while core.backends[backend]:get_srv_act() == 0 and now() - since < NO_PRIMARY_SECONDS do
+                if refuses_writes(backend, server) then
+                    break
+                end
                 core.msleep(POLL_MILLISECONDS)
             end
             while is_connecting(backend, since) do

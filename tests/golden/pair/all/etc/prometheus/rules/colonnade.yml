@@ -1162,6 +1162,37 @@ groups:
         Do:
 
         - Run `systemctl restart valkey-server@APP` on the replica. Valkey then asks the Sentinels for the primary.'
+  - alert: QueueStuck
+    expr: (max by (app, queue) (colonnade_queue_stalled_seconds > 480 and on (server, app) redis_instance_info{role="master"})
+      unless on (app) colonnade_app_paused == 1) unless on (server) ALERTS{alertname="ServerDown",alertstate="firing"}
+    for: 2m
+    labels:
+      severity: warning
+      tier: cache
+    annotations:
+      summary: no process takes tasks from the queue {{ $labels.queue }} of {{ $labels.app }}
+      description: Tasks wait there, and none has left for {{ $value | humanizeDuration }}.
+      runbook_url: docs/runbooks/QueueStuck.md
+      steps: 'Look at:
+
+        - `colonnade status` shows whether the app''s processes run.
+
+        - What did the queue''s worker log? For the process `tasks` of the app `web`: `colonnade logs --unit ''colonnade-web-tasks@*''
+        --since 30min`
+
+        - Does the command of a process name this queue? Most workers take only their default queue.
+
+        Do:
+
+        - If the worker hangs or has lost its connection: `colonnade restart PROCESS`, with the process''s name in the spec
+
+        - If that happened after a failover, set `restart_after_failover = true` for the app, and run `colonnade apply`.
+
+        - If no process takes this queue, add the queue to a worker''s command, and run `colonnade apply`.
+
+        - If all workers are busy with long tasks, raise the process''s `count`, or give those tasks a queue of their own.
+
+        - If the app no longer uses the queue, empty it with your library''s command, such as `celery purge -Q NAME`.'
 - name: slow
   interval: 1m
   rules:
