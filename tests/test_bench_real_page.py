@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from collections import Counter
 
 import pytest
 from bench.real_page.arrivals import send_at
 from bench.real_page.figures import AIMS, Comparison, Side, Turn, Usage, comparison_rows
+from bench.real_page.overload import Overload, overload_rows, send_impatiently
 from bench.real_page.project import add_page_cache, write_project
-from bench.real_page.visitors import require_page
+from bench.real_page.visitors import ServerError, require_page
 
 from colonnade.errors import UserError
 from colonnade.spec import load
@@ -63,3 +65,24 @@ def test_the_work_at_rest_is_reported_apart_from_the_work_for_a_request():
     assert rows["processor time for each request"] == ("1.15 times, rounds 1.15 to 1.15, median 1.15", True)
     assert rows["at rest, % of one core on each server"] == ("5.0 against 0.0", None)
     assert rows["p99 at 70% of that rate"] == ("2.00 times, rounds 2.00 to 2.00, median 2.00", False)
+
+
+def test_an_overload_counts_only_pages_in_time_and_ends_with_its_last_slow_request():
+    site = Overload(1, [*[(10, 1.9)] * 57, (10, 2.1), (10, math.inf), (59, 1.5), (62, 1.5), (70, 0.1)])
+    rival = Overload(2, [*[(1, 0.1)] * 12, (89, math.inf)])
+    assert [(row.measured, row.ok) for row in overload_rows(site, rival, "plain")][1:] == [
+        ("0.95 of that rate, plain 0.10", True),
+        ("2.0 s, plain 29.0 of the 30 s that follow", True),
+    ]
+    assert [row.ok for row in overload_rows(rival, site, "plain")] == [None, False, False]
+
+
+def test_a_refusal_and_a_silence_are_no_pages():
+    async def refuse():
+        raise ServerError("user1", "/ answered 503")
+
+    async def answer():
+        pass
+
+    requests = asyncio.run(send_impatiently([refuse, asyncio.Event().wait, answer], [0, 0, 0], 0.01))
+    assert [math.isfinite(seconds) for _, seconds in requests] == [False, False, True]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import resource
 import tempfile
 from collections.abc import Iterable, Iterator
 from pathlib import Path
@@ -13,7 +14,8 @@ import aiohttp
 from bench.command import colonnade
 from bench.lab_site import await_serving, primary_of
 from bench.real_page import turns
-from bench.real_page.figures import AIMS, SHARES, cache_rows, comparison_rows
+from bench.real_page.figures import AIMS, RIVALS, SHARES, cache_rows, comparison_rows
+from bench.real_page.overload import overload, overload_rows
 from bench.real_page.project import add_page_cache, require_command, write_project
 from bench.real_page.rival import start_rival, with_rival
 from bench.real_page.visitors import Entrance
@@ -69,3 +71,8 @@ def measure(session: Session) -> Iterator[Row]:
         add_page_cache(session.loaded.path)
         require_command("apply", "-f", str(session.loaded.path), "-e", "lab", "--yes")
         yield from cache_rows(*asyncio.run(turns.compare_cache(site, SHARES[0] * result.capacity)))
+    # Each open request has a connection.
+    _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
+    # The rival's turn comes last of all, because its workers may stay busy for minutes.
+    yield from overload_rows(asyncio.run(overload(site)), asyncio.run(overload(rival)), RIVALS[result.servers])

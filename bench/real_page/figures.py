@@ -12,7 +12,7 @@ from bench.row import Row, at_most
 AIMS = {1: 1.1, 3: 1.2}
 """By the number of servers: the site's processor time for a request, divided by the rival's."""
 RIVALS = {1: "the plain server", 3: "built by hand"}
-# Arrival rates, as shares of the rival's highest rate. Three servers have an aim at the last.
+# Arrival rates, as shares of the rival's highest rate. The p99 has an aim at the last.
 SHARES = (0.35, 0.7)
 # Smaller units are in the total only.
 LEAST_MILLISECONDS = 0.02
@@ -121,7 +121,7 @@ def _latency_rows(result: Comparison) -> Iterator[Row]:
         spread = _spread([_p99(our.times) / _p99(their.times) for our, their in by_round])
         ours, theirs = _times(our_turns), _times(their_turns)
         name, ratio = f"  p99 at {share:.0%} of that rate", _p99(ours) / _p99(theirs)
-        has_aim = result.servers > 1 and share == SHARES[-1]
+        has_aim = share == SHARES[-1]
         yield at_most(name, ratio, 1, "times", remark=spread) if has_aim else Row(name, f"{ratio:.2f} times, {spread}")
         yield Row("    the site", _latency(ours))
         yield Row(f"    {RIVALS[result.servers]}", _latency(theirs))

@@ -32,6 +32,10 @@ class Entrance:
     ca_cert: str
 
 
+class ServerError(UserError):
+    """An answer with a status of 500 or more."""
+
+
 class Visitor:
     """A browser with one open connection."""
 
@@ -51,7 +55,7 @@ class Visitor:
     async def use_app(self) -> None:
         """Makes the next request of a user who is logged in."""
         self._requests += 1
-        await (self._read() if self._requests % REQUESTS_PER_WRITE else self._write())
+        await (self.read() if self._requests % REQUESTS_PER_WRITE else self._write())
 
     async def read_public_page(self, *, with_cookie: bool) -> bool:
         """Returns whether the page came from the cache, which a request with a cookie passes by."""
@@ -65,7 +69,7 @@ class Visitor:
         await self._request("/notes", {"text": note})
         self.notes.append(note)
 
-    async def _read(self) -> None:
+    async def read(self) -> None:
         response = await self._request("/")
         own = (f"Signed in as {self._name}.", self.notes[-1])
         require_page(await response.text(), int(response.headers["X-Queries"]), self._name, *own)
@@ -85,7 +89,8 @@ class Visitor:
         self._cookies |= {name: cookie.value for name, cookie in response.cookies.items()}
         answer = (response.status, response.headers.get("Location"))
         if answer != ((HTTPStatus.FOUND, "/") if form else (HTTPStatus.OK, None)):
-            raise UserError(self._name, f"{path} answered {response.status}", detail=await response.text())
+            error = ServerError if response.status >= HTTPStatus.INTERNAL_SERVER_ERROR else UserError
+            raise error(self._name, f"{path} answered {response.status}", detail=await response.text())
         return response
 
 
