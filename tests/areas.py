@@ -201,6 +201,7 @@ AREAS = {
     "lua": Area(
         "lua",
         "components/local_proxy/files/etc/colonnade/endpoints/*.lua components/local_proxy/session_logins "
+        "onhost/programs/app/colonnade_ onhost/programs/app/watch onhost/programs/app/read_scoreboard "
         "components/local_proxy/scripts",
     ),
     "machines": Area(
@@ -254,7 +255,7 @@ AREAS = {
     ),
     "programs": Area("lab/programs", "components/databases onhost/programs/databases/apply_roles"),
     "promotion": Area(
-        _in("daemons", "promotion pool tools sockets")
+        _in("daemons", "promotion pool query_watch tools sockets")
         + _in("lab/healing", "hang_detector failover former_primary")
         + _in("lab", "hang_detector_disk"),
         "onhost/programs/patroni/before_promotion onhost/lib/patroni onhost/lib/etcd onhost/lib/https "

@@ -22,6 +22,7 @@ def freeze():
 def rows(query):
     for _ in range(int(query["rows"])):
         yield b"row\n" * int(query.get("width", 1))
+        time.sleep(float(query.get("pause", 0)))
     wait_for(query.get("then"))
     if query.get("end") == "error":
         raise RuntimeError("the query has failed")
@@ -52,4 +53,11 @@ async def asgi(scope, receive, send):
         if scope["path"] == "/freeze":
             freeze()
         await send({"type": "http.response.start", "status": 200, "headers": []})
-        await send({"type": "http.response.body", "body": b"ok"})
+        await send({"type": "http.response.body", "body": b"ok", "more_body": scope["path"] == "/stream"})
+        while scope["path"] == "/stream" and (await receive())["type"] != "http.disconnect":
+            pass
+    elif scope["type"] == "websocket":
+        await receive()
+        await send({"type": "websocket.accept"})
+        while text := (await receive()).get("text"):
+            await send({"type": "websocket.send", "text": text})

@@ -157,10 +157,12 @@ class Proxy:
     def connect(self, address):
         """`address` is a host and a port, or the path of a socket in the proxy's folder."""
         is_path = isinstance(address, str)
-        self.clients.append(Client(connection := socket.socket(socket.AF_UNIX if is_path else socket.AF_INET)))
+        connection = socket.socket(socket.AF_UNIX if is_path else socket.AF_INET)
+        client = Client(connection)
+        self.clients.append(client)
         connection.settimeout(PATIENCE)
         connection.connect(f"{self.folder}/{address}" if is_path else address)
-        return self.clients[-1]
+        return client
 
     def pooled(self, address, user="web"):
         """Return a connection as PgBouncer has it, after its login."""

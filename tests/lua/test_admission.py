@@ -1,12 +1,16 @@
 """admission.lua before real granian. Each app has one worker and eight slots."""
 
 import re
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from pathlib import Path
 from time import sleep
 
 import pytest
+from websockets.sync.client import unix_connect
 
 from colonnade.components.local_proxy.api import GATE_HEADER, gate_password
-from tests.lua.proxy import until
+from tests.lua.proxy import CONFIG, until
 from tests.lua.workers import ONE_SERVER, Visit, begun, running_worker
 from tests.lua.workers import packages as packages
 
@@ -16,6 +20,7 @@ SITE = f"""{ONE_SERVER}
 apps.shop = {{ {LIMITED}, host = "a.example.com" }}
 apps.hasty = {{ {LIMITED}, host = "b.example.com", timeout = 2 }}
 apps.chat = {{ {LIMITED}, host = "c.example.com", long_requests = ["/poll"] }}
+apps.live = {{ {LIMITED.replace("wsgi", "asgi")}, host = "d.example.com" }}
 """
 
 
@@ -27,6 +32,12 @@ def assert_begun(proxy, pattern, count, app="shop"):
     until(lambda: begun(proxy, pattern) >= count, f"{count} requests have begun")
     assert [Visit(proxy, app, path).status() for path in ("/", "/about", "/users/ann/profile")] == [200] * 3
     assert begun(proxy, pattern) == count
+
+
+def assert_all_slots_are_free(proxy):
+    for path, count in (("/a", 4), ("/b/b", 2), ("/c/c/c", 1), ("/d/d/d/d", 1)):
+        visits(proxy, f"{path}?until=never", 5)
+        until(lambda path=path, count=count: begun(proxy, path) == count, f"{path} has its slots")
 
 
 @pytest.mark.parametrize("path", ["/pay", "/orders/{number}/pay", "/users/{name}/pay"])
@@ -82,9 +93,7 @@ def test_no_way_of_ending_keeps_a_slot(packages, proxy):
     until(lambda: re.search(r"\napp-shop,a-1,.*,DOWN,", proxy.admin("show stat")), "the worker is down")
     assert Visit(proxy, "shop", "/").status() == 503
     with running_worker(proxy, packages, "shop"):
-        for path, count in (("/a", 4), ("/b/b", 2), ("/c/c/c", 1), ("/d/d/d/d", 1)):
-            visits(proxy, f"{path}?until=never", 5)
-            until(lambda path=path, count=count: begun(proxy, path) == count, f"{path} has its slots")
+        assert_all_slots_are_free(proxy)
 
 
 def test_long_polls_and_the_health_gate_need_no_slot(packages, proxy):
@@ -107,3 +116,25 @@ def test_requests_wait_through_a_stall_and_a_reload(packages, proxy):
         (proxy.folder / "go").touch()
         assert [visit.status() for visit in stalled] == [200] * 20
         until(lambda: proxy.processes[0].poll() is not None, "the replaced process has ended")
+
+
+def test_websockets_and_streams_of_an_asgi_worker_keep_no_slot(packages, proxy):
+    path = f"{proxy.folder}/run/colonnade-endpoints/live.sock"
+    with running_worker(proxy, packages, "live"), ExitStack() as stack:
+        websockets = [stack.enter_context(unix_connect(path, close_timeout=0)) for _ in range(20)]
+        streams = visits(proxy, "/stream", 20, "live")
+        until(lambda: all(stream.has_answer() for stream in streams), "all streams have begun")
+        assert {stream.connection.getresponse().status for stream in streams} == {200}
+        for websocket in websockets:
+            websocket.send("hello")
+            assert websocket.recv(20) == "hello"
+
+
+def test_threads_that_interrupt_each_other_lose_no_request_and_no_slot(packages, proxy):
+    config = Path(f"{proxy.folder}{CONFIG}")
+    config.write_text(re.sub(r"nbthread \d+", "nbthread 2\n    tune.lua.forced-yield 20", config.read_text()))
+    proxy.start()
+    with running_worker(proxy, packages, "shop"), ThreadPoolExecutor(40) as visitors:
+        statuses = list(visitors.map(lambda number: Visit(proxy, "shop", f"/n{number % 7}/x").status(), range(2000)))
+        assert (statuses.count(200), statuses.count(503)) == (begun(proxy, "/n./x"), 2000 - begun(proxy, "/n./x"))
+        assert_all_slots_are_free(proxy)

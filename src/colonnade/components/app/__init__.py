@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from colonnade.components.app import background, job_metrics, migration_guard
+from colonnade.components.app import background, job_metrics, migration_guard, worker_watch
 from colonnade.components.app.alerts import alerts
 from colonnade.components.app.app_servers import RUN_GRANIAN, RUN_GUNICORN, RUN_UVICORN, WRAPPERS
 from colonnade.components.app.ending import PROGRAM
@@ -53,6 +53,7 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield from _common_resources(layout)
     yield from migration_guard.resources(layout, server)
+    yield from worker_watch.resources(layout, server)
     for app in layout.site.apps:
         yield from _app_resources(layout, app)
         yield from settings_files(layout, server, app)

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from colonnade.components.databases import query_watch
 from colonnade.components.databases.alerts import alerts
 from colonnade.components.databases.readers import reader_resources
 from colonnade.components.databases.roles import EXTENSIONS, SQL, roles_sql
@@ -37,6 +38,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield File(f"{APPLY}.json", json_settings(Settings(roles=SQL, sockets=SOCKETS)))
     yield from python_program(APPLY, "databases.apply_roles")
     yield Task("roles and databases", APPLY, on=(SQL, APPLY), needs_primary=True)
+    yield from query_watch.resources(layout)
 
 
 COMPONENT = Component(

@@ -9,7 +9,7 @@ from colonnade.components.shared.postgres.connections import budgets, own_connec
 from colonnade.components.shared.sizing import MB, steady_memory
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
-from colonnade.model.site import Role, Server, Site, runs_on
+from colonnade.model.site import Role, Server, runs_on
 from colonnade.model.sizes import size_in_bytes
 
 LEAST_THREADS, MOST_THREADS = 4, 32
@@ -45,14 +45,15 @@ def worker_threads(layout: Layout, app: App) -> int | None:
 
 def request_slots(layout: Layout, app: App) -> int:
     """Return how many of the app's requests each web server passes on at once."""
-    workers = app.workers * _count_serving(_worker_servers(layout.site, app))
+    workers = app.workers * _count_serving(worker_servers(layout, app))
     # One page gets half of the slots, and must be able to keep each worker busy.
     slots = workers * max(2, concurrency(layout, app))
     return max(2, ceil(slots / _count_serving(layout.with_role(Role.WEB))))
 
 
-def _worker_servers(site: Site, app: App) -> tuple[Server, ...]:
-    return tuple(server for server in site.with_role(Role.APP) if runs_on(server, app))
+@lru_cache(maxsize=64)
+def worker_servers(layout: Layout, app: App) -> tuple[Server, ...]:
+    return tuple(server for server in layout.with_role(Role.APP) if runs_on(server, app))
 
 
 def _count_serving(servers: tuple[Server, ...]) -> int:
@@ -63,7 +64,7 @@ def _worker_memory(layout: Layout, app: App) -> int:
     """Return the app's `memory`, or else a worker's share of half of the smallest server."""
     if app.memory:
         return size_in_bytes(app.memory)
-    smallest = min((steady_memory(layout, server) for server in _worker_servers(layout.site, app)), default=0)
+    smallest = min((steady_memory(layout, server) for server in worker_servers(layout, app)), default=0)
     return smallest // 2 // app.workers
 
 
@@ -74,4 +75,4 @@ def _worker_connections(layout: Layout, app: App) -> int:
     for server in site.with_role(Role.APP):
         free -= sum(process.count for process in app.processes if runs_on(server, app, process))
     # During a deploy, the old and the new workers of one server serve side by side.
-    return free // (app.workers * (len(_worker_servers(site, app)) + 1))
+    return free // (app.workers * (len(worker_servers(layout, app)) + 1))

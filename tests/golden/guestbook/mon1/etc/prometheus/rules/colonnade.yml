@@ -616,8 +616,8 @@ groups:
 
         Do:
 
-        - systemd restarts workers that end. If a worker hangs, run `systemctl restart ''colonnade-APP@N*''` on its server.
-        `colonnade restart` replaces all workers of the app without downtime.
+        - systemd restarts workers that end. A worker that hangs is replaced after the app''s `timeout`, and for Python `colonnade
+        logs --app APP` then has the path and the stack. `colonnade restart` replaces all workers of the app without downtime.
 
         - If the failures started with a deploy: `colonnade rollback`.'
   - alert: QueriesWait
