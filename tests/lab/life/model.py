@@ -39,6 +39,7 @@ SITE_SETTINGS = {
     "postgres.settings.max_locks_per_transaction": ("64", "128"),
     "cache.max_memory": ('"256mb"', '"384mb"'),
     "web.compress": ("true", "false"),
+    "access.crawlers.deny_agents": ('["ExampleBot"]', '["OtherBot"]'),
 }
 
 

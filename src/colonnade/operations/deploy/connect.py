@@ -15,6 +15,7 @@ from colonnade.operations.database_servers import find_replica
 from colonnade.operations.deploy.build.bundle import Bundle, build
 from colonnade.operations.deploy.build_targets import build_targets
 from colonnade.operations.deploy.deploy_key import DeployKey, build_secret
+from colonnade.operations.deploy.free_connections import free_connections
 from colonnade.operations.deploy.old_copies import naming_old_copies
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.server_steps import AppServers
@@ -57,6 +58,8 @@ async def open_apps(
 async def _as_operator(session: Session, verb: str, apps: Sequence[App]) -> AsyncIterator[Sequence[AppServers]]:
     layout = session.layout()
     async with open_operation(session, verb) as fleet:
+        for app in apps:
+            await free_connections(layout, fleet, app, session.log)
         yield [AppServers(layout, fleet, app) for app in apps]
 
 
