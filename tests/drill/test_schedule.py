@@ -12,10 +12,12 @@ from colonnade.design import lay_out
 from colonnade.drill.applicable import is_applicable, is_promised, keeps_quorum, spares_the_others
 from colonnade.drill.catalogue import CATALOGUE
 from colonnade.drill.definition import Drill
-from colonnade.drill.fault.available import available_faults, pauses, power_cuts
+from colonnade.drill.fault.available import available_faults, hung_workers, pauses, power_cuts
+from colonnade.drill.fault.flood import floods
 from colonnade.drill.fault.killed_apply import apply_killed, backup_verified, deployed, recovered
 from colonnade.drill.fault.rough_lab import roughness
 from colonnade.drill.judgement.budget import named
+from colonnade.drill.judgement.budget_for_run import budget_for_run
 from colonnade.drill.schedule import Planned, schedule
 from colonnade.errors import UserError
 from colonnade.model.app import Pages
@@ -42,6 +44,8 @@ def _faults(site: Site) -> tuple[Fault, ...]:
         *backup_verified(site),
         *recovered(site),
         *roughness(site),
+        *hung_workers(site, site.apps[0]),
+        *floods(site),
     )
 
 
@@ -153,6 +157,7 @@ def test_in_production_one_server_at_a_time() -> None:
         "primary-lost-bulk",
         "replica-away",
         "power-cut",
+        "workers-hung",
         "two-lost",
         "consistent-reads",
     }
@@ -167,6 +172,16 @@ def test_faults_in_turn_never_meet_and_may_take_the_same_server(held: int | None
     assert later[-1].fault.server not in servers((first, second))
 
 
-def test_only_a_site_with_the_key_is_meant_to_pass_consistent_reads() -> None:
-    assert [drill.name for drill in CATALOGUE if not is_promised(drill, TRIO)] == ["consistent-reads"]
+def test_only_a_site_with_the_key_is_meant_to_pass_consistent_reads_or_overload() -> None:
+    for has_limits, names in ((True, ["consistent-reads"]), (False, ["consistent-reads", "overload"])):
+        site = replace(TRIO, apps=(replace(TRIO.apps[0], limit_requests=has_limits),))
+        assert [drill.name for drill in CATALOGUE if not is_promised(drill, site)] == names
     assert is_promised(DRILLS["consistent-reads"], with_options(TRIO, PatroniOptions(reads="consistent")))
+
+
+@pytest.mark.parametrize("timeout", [5, 300])
+def test_hung_workers_resume_only_after_the_site_should_have_replaced_them(timeout: int) -> None:
+    site = replace(TRIO, apps=(replace(TRIO.apps[0], timeout=timeout),))
+    steps = planned("workers-hung", site)
+    assert servers(steps) == ["a", "b", "c"]
+    assert timeout < budget_for_run(DRILLS["workers-hung"], site, steps, all_well(site)).gap < steps[0].hold

@@ -18,6 +18,8 @@ def is_applicable(drill: Drill, faults: Iterable[Fault], site: Site) -> bool:
 
 def is_promised(drill: Drill, site: Site) -> bool:
     """Whether the site is meant to pass it."""
+    if drill.floods:
+        return site.apps[0].limit_requests
     return has_consistent_reads(site) or not drill.needs_consistent_reads
 
 

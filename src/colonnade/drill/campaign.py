@@ -10,7 +10,8 @@ from datetime import UTC, datetime
 from time import perf_counter
 
 from colonnade.drill.definition import Drill
-from colonnade.drill.fault.available import available_faults, pauses, power_cuts, reboots
+from colonnade.drill.fault.available import available_faults, hung_workers, pauses, power_cuts, reboots
+from colonnade.drill.fault.flood import floods
 from colonnade.drill.fault.inject import Injector
 from colonnade.drill.fault.killed_apply import COMPONENT as OPERATOR
 from colonnade.drill.fault.killed_apply import Operator, apply_killed, backup_verified, deployed, recovered
@@ -21,6 +22,7 @@ from colonnade.drill.history import History
 from colonnade.drill.judgement.budget_for_run import budget_for_run
 from colonnade.drill.judgement.outcome import Outcome
 from colonnade.drill.judgement.verdict import Verdict
+from colonnade.drill.overload import run_overloaded
 from colonnade.drill.recorder import Recorder
 from colonnade.drill.run_drill import DrillRun, Log
 from colonnade.drill.schedule import schedule
@@ -65,7 +67,8 @@ def faults_of(target: DrillTarget) -> tuple[Fault, ...]:
         *backup_verified(target.site),
     )
     if target.lab:
-        return (*faults, *power_cuts(servers), *pauses(servers), *recovered(target.site), *roughness(target.site))
+        of_machines = (*power_cuts(servers), *pauses(servers), *recovered(target.site), *roughness(target.site))
+        return (*faults, *of_machines, *hung_workers(target.site, target.app), *floods(target.site))
     return tuple(fault for fault in (*faults, *reboots(servers)) if fault.safe)
 
 
@@ -151,6 +154,8 @@ async def run(target: DrillTarget, run: Run, log: Log, require: Callable[[SiteSt
         drill_run = DrillRun(
             target, run.drill, planned, budget, run.seed, injector, log, Recorder(), run.error_budget, known_reasons
         )
+        if run.drill.floods:
+            return await run_overloaded(drill_run)
         return await (run_with_slow_clients(drill_run) if run.drill.disturbs_nothing else drill_run.run())
 
 

@@ -18,6 +18,8 @@ BEHIND = 5.0
 RECOVERY = 150.0
 # A replica is back in rotation 10 s after it has caught up. A lost server has to boot first.
 BACK_IN_ROTATION, BOOTED = 14.0, 40.0
+# Above the budget of hung workers: the end of the fault must not be what heals the site.
+REPLACED = 45.0
 
 
 def lose(of: str, where: TargetRule, hold: float = WHILE) -> FaultStep:
@@ -96,6 +98,21 @@ CATALOGUE = (
         needs_consistent_reads=True,
     ),
     Drill("worker-killed", "one process of the app is killed", (kill("app"),), "process-killed"),
+    Drill(
+        "workers-hung",
+        "all workers of the app hang, until the site replaces them",
+        (FaultStep("app", "hang", TargetRule.ALL, REPLACED),),
+        "workers-hung",
+        outlasts_timeout=True,
+    ),
+    Drill(
+        "overload",
+        "visitors send three times as many requests as the app has held",
+        (FaultStep("visitors", "flood", TargetRule.ONE, DETECTED, "server"),),
+        "overload",
+        after=10,
+        floods=True,
+    ),
     Drill("app-lost", "an app server is lost", (lose("app", TargetRule.ONE),), "server-lost"),
     Drill(
         "app-cut-from-databases",

@@ -77,6 +77,10 @@ class Drill:
     """It shows stale reads on a site without `reads = "consistent"`, and fails there."""
     disturbs_nothing: bool = False
     """Slow clients run all the while. None may be cut, no primary may move, and no alert may fire."""
+    outlasts_timeout: bool = False
+    """The site acts only after the app's `timeout`. That time is added to the fault's duration, and to its budget."""
+    floods: bool = False
+    """It first finds the rate that the app holds. An app without `limit_requests` is not meant to pass."""
 
     def held(self, seconds: float) -> Drill:
         """The same, with every fault reverted after as many seconds."""

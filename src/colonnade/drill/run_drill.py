@@ -129,7 +129,7 @@ class DrillRun:
 
     def _loaded_app(self) -> App:
         app = self.target.app
-        if not self.drill.ends_quorum:
+        if not (self.drill.ends_quorum or self.drill.outlasts_timeout):
             return app
         return replace(app, drill=replace(app.drill, rate=min(app.drill.rate, OUTAGE_RATE)))
 

@@ -13,6 +13,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.fault import Fault
 from colonnade.model.probe import Reading, Readings
 from colonnade.model.site import Role, Site
+from colonnade.onhost.programs.app.watch_workers import SHORTEST_SILENCE
 
 # Between two servers of a rolling loss: the one before must be back and caught up.
 APART = 25.0
@@ -48,8 +49,14 @@ def schedule(drill: Drill, site: Site, offered: Iterable[Fault], readings: Readi
         apart = APART + step.duration if step.where is TargetRule.TIERS else 0.0
         start = planned[-1].at + planned[-1].hold if drill.in_turn and planned else drill.before
         first = start + step.after
-        planned += [Planned(first + apart * rank, fault, step.duration) for rank, fault in enumerate(faults)]
+        hold = step.duration + timeout_of(drill, site)
+        planned += [Planned(first + apart * rank, fault, hold) for rank, fault in enumerate(faults)]
     return tuple(planned)
+
+
+def timeout_of(drill: Drill, site: Site) -> float:
+    """Returns the seconds for which the site leaves the drill's fault alone."""
+    return max(site.apps[0].timeout, SHORTEST_SILENCE) if drill.outlasts_timeout else 0
 
 
 def _chosen(

@@ -19,6 +19,7 @@ from colonnade.drill.load.load import Load
 from colonnade.drill.load.process import running
 from colonnade.drill.site_load import load
 from colonnade.drill.target import DrillTarget
+from colonnade.drill.waiting import pause
 from colonnade.errors import UserError
 from colonnade.lab import quota
 from colonnade.onhost.lib.time_limit import wait_at_most
@@ -48,8 +49,11 @@ class Offer:
     dead_addresses: tuple[str, ...] = ()
     """Of a lost load balancer, where no other takes them over."""
 
-    async def step(self, rate: float, seconds: float) -> Step:
-        """Ends early once a limit is broken whatever follows: the site is overloaded no longer than it must be."""
+    async def step(self, rate: float, seconds: float, until: asyncio.Event | None = None) -> Step:
+        """Ends early once a limit is broken whatever follows: the site is overloaded no longer than it must be.
+
+        With `until`, only that event ends it early.
+        """
         clock, operations = Clock(), list[Operation]()
         count = max(1, min((os.cpu_count() or 1) - 1, math.ceil(rate / PER_PROCESS)))
         loads = [self._load(rate / count, clock, self.seed + number) for number in range(count)]
@@ -62,7 +66,9 @@ class Offer:
             await asyncio.sleep(WARM_UP)
             before, begin = await self._counters(), clock.now()
             await asyncio.sleep(min(seconds, SHORTEST))
-            while clock.now() < begin + seconds:
+            if until:
+                await pause(seconds, until)
+            while not until and clock.now() < begin + seconds:
                 due = [operation for operation in operations if operation.scheduled >= begin]
                 if self.limits.broken_by(due, rate * seconds):
                     break

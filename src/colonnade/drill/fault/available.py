@@ -5,9 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.components import discover
+from colonnade.components.shared.daemon_faults import signal
+from colonnade.model.app import App
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout
-from colonnade.model.site import Server
+from colonnade.model.site import Server, Site
+from colonnade.onhost.lib.unit_names import AppUnit
 
 # As a kernel that panics: no process gets a signal, nothing is flushed.
 REBOOT = "echo 1 >/proc/sys/kernel/sysrq && echo b >/proc/sysrq-trigger"
@@ -26,6 +29,14 @@ def _on(layout: Layout, server: Server) -> Iterable[Fault]:
     for component in discover().values():
         if component.on(server):
             yield from component.faults(layout, server)
+
+
+def hung_workers(site: Site, app: App) -> tuple[Fault, ...]:
+    """All workers of the app on each of its servers frozen, as by a deadlock."""
+    units, text = f"'{AppUnit(app.name, instance='*').service}'", f"SIGSTOP to all workers of {app.spec_name}"
+    # A worker that is being replaced has no process to resume.
+    stop, resume = signal("STOP", "all", units), f"{signal('CONT', 'all', units)} || true"
+    return tuple(Fault("app", "hang", server.name, text, stop, resume, app=app.name) for server in site.servers_of(app))
 
 
 def reboots(servers: Iterable[Server]) -> tuple[Fault, ...]:

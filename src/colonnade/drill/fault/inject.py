@@ -10,6 +10,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from colonnade.drill.fault import on_server
+from colonnade.drill.fault.flood import COMPONENT as VISITORS
+from colonnade.drill.fault.flood import Flood
 from colonnade.drill.fault.killed_apply import COMPONENT as OPERATOR
 from colonnade.drill.fault.killed_apply import Operator
 from colonnade.drill.fault.lab_power import Power
@@ -31,6 +33,7 @@ class Injector:
     power: Power | None = None
     operator: Operator | None = None
     rough_lab: RoughLab | None = None
+    flood: Flood | None = None
 
     async def inject(self, fault: Fault, hold: float) -> Injected | NotInjected:
         """For `hold` seconds: then `undo` is expected, and a fallback reverts the fault if it never comes."""
@@ -40,6 +43,8 @@ class Injector:
             return await self.operator.inject(fault, hold)
         if self.rough_lab and fault.component == LAB:
             return await self.rough_lab.inject(fault, hold + GRACE)
+        if self.flood and fault.component == VISITORS:
+            return self.flood.inject(fault, hold)
         return await on_server.inject(self.fleet, fault, outlasts(fault, hold))
 
     async def revert(self, injected: Injected) -> Reverted:
@@ -49,6 +54,8 @@ class Injector:
             return await self.operator.revert(injected.fault)
         if self.rough_lab and injected.fault.component == LAB:
             return await self.rough_lab.revert()
+        if self.flood and injected.fault.component == VISITORS:
+            return await self.flood.revert()
         return await on_server.undo(self.fleet, self.access, injected)
 
 

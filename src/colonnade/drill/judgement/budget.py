@@ -81,6 +81,10 @@ BUDGETS = (
     Budget("replica-away", 2, 2, MayFail.ANY, DETECTION_SECONDS),
     # No site serves through it. What counts is that it comes back with every acknowledged write.
     Budget("outage", 300, 300, MayFail.ANY, 300),
+    # After the app's timeout, a worker is killed and starts again.
+    Budget("workers-hung", 30, 30, MayFail.ANY, 30),
+    # Requests may be refused during the flood, and for so long after it.
+    Budget("overload", 5, 5, MayFail.ANY, 5),
     Budget("squeezed", 26, 26, MayFail.ANY),
     Budget("pooler", 1, 1, MayFail.ANY),
     # Nothing that serves is broken: other app servers answer, the primary goes on without voters.

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
 
 from colonnade.components import discover
 from colonnade.components.keepalived.api import MoverOptions
 from colonnade.components.shared.postgres.options import has_fast_failover
 from colonnade.drill.definition import WHOLE_SERVER, Drill
 from colonnade.drill.judgement.budget import BUDGETS, Budget, loosest, named
-from colonnade.drill.schedule import Planned
+from colonnade.drill.schedule import Planned, timeout_of
 from colonnade.model.fault import Fault
 from colonnade.model.probe import Reading, Readings
 from colonnade.model.site import Site
@@ -22,7 +23,13 @@ def budget_for_run(drill: Drill, site: Site, planned: Iterable[Planned], reading
     """
     taken = [step.fault for step in planned if _takes_server(step.fault)]
     parts = [part for fault in taken for part in _parts(fault, readings[fault.server])]
-    return loosest([_on(site, name) for name in (drill.budget, *parts)])
+    budget = loosest([_on(site, name) for name in (drill.budget, *parts)])
+    if drill.floods:
+        return replace(budget, window=budget.window + drill.steps[0].duration)
+    timeout = timeout_of(drill, site)
+    return replace(
+        budget, gap=budget.gap + timeout, write_gap=budget.write_gap + timeout, window=budget.window + timeout
+    )
 
 
 def _takes_server(fault: Fault) -> bool:
