@@ -89,6 +89,8 @@ def test_a_server_that_returns_serves_nothing_old_and_the_named_commands_finish(
                 apply(site)
             elif following:
                 run(site, following, "4")
+            if following == "bad deploy":
+                site.write(main="3")
             result = finish(site)
             if following == "deploy":
                 assert result[0] == site.built().release

@@ -14,6 +14,7 @@ from colonnade.onhost.lib.unit_names import ending_unit, is_worker, parse_unit
 from colonnade.onhost.steps import app_units, background, detached, workers
 from colonnade.onhost.steps.app_settings import folder_of, is_older
 from colonnade.onhost.steps.app_units import ask_to_stop, at_work, written_units
+from colonnade.onhost.steps.held import is_held
 from colonnade.onhost.steps.plan_steps import StopApp
 from colonnade.onhost.steps.release import publish_metric
 from colonnade.onhost.steps.release_state import discard, one_at_a_time, root_of
@@ -51,7 +52,7 @@ def _mark_paused(app: str) -> None:
 def resume(app: str) -> int | None:
     """Ends a pause, and returns the slot whose processes it has started.
 
-    Returns None if there was no pause, or if `finish_resume` has followed since.
+    Returns None if there was no pause, if the server is behind, or if `finish_resume` has followed since.
     """
     if os.path.exists(background.pause_mark(app)):
         # A job counts as missed from the time of its timer's file on.
@@ -62,6 +63,9 @@ def resume(app: str) -> int | None:
         return None
     measure_pause(app)
     app_units.reload_systemd()
+    if is_held(app):
+        discard(_resume_mark(app))
+        return None
     app_units.start(background.processes_of(app), wait=False)
     return int(workers.serves(app, 1))
 

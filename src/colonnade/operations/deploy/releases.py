@@ -106,7 +106,10 @@ class Releases:
         except UserError as failure:
             result = f"failed: {failure.where}: {failure.problem}"
             is_unfinished = isinstance(failure, RollbackFailed | MigrationUnseen)
-            await self._record_failure({**record, **line, "result": result}, finished=not is_unfinished)
+            await self._record_failure({**record, **line, "result": result})
+            if not is_unfinished:
+                with self._logging_errors():
+                    await self._end_intent(app_state)
             raise
         changed = [server for server in self.servers.all if server.name not in left_out]
         await self.servers.run_on(changed, add_to_history, {**record, **line, "result": "live"})
@@ -164,13 +167,18 @@ class Releases:
             ended = {"number": intent.number, "result": "interrupted", "irreversible": True}
             await self.servers.run_on(self.servers.all, add_to_history, {**line, **ended})
 
-    async def _record_failure(self, line: dict[str, Any], *, finished: bool) -> None:
+    async def _record_failure(self, line: dict[str, Any]) -> None:
         """Records a failed deploy, and only logs write errors: a full disk may be why the deploy failed."""
         with self._logging_errors():
             await self.servers.run_on(self.servers.all, add_to_history, line)
-        if finished:
-            with self._logging_errors():
-                await self.servers.run_on(self.servers.all, write_intent, None)
+
+    async def _end_intent(self, before: AppState) -> None:
+        """Removes the intent of a failed change. An earlier change stays unfinished while a server runs it."""
+        earlier, document = before.intent, None
+        if earlier and earlier.target != before.live:
+            currents = {state.current for state in (await self.servers.survey()).all}
+            document = earlier.document() if earlier.target in currents else None
+        await self.servers.run_on(self.servers.all, write_intent, document)
 
     @contextmanager
     def _logging_errors(self) -> Iterator[None]:
