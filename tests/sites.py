@@ -99,7 +99,7 @@ def with_uploads(site: Site, url: str | None = "/media/") -> Site:
 def with_every_alert() -> Site:
     """trio, which has several monitors and every role, with what alerts need that no example has."""
     site = with_uploads(example("trio"))
-    jobs, processes = (Job("tidy", "true", "daily UTC"),), (Process("bot", "true", once=True),)
+    jobs, processes = (Job("tidy", "true", "daily UTC"),), (Process("bot", "true", once=True, health="true"),)
     site = replace(site, apps=(replace(site.apps[0], jobs=jobs, processes=processes),))
     site = with_options(site, ForwardOptions.model_validate({"metrics": {"url": "https://metrics.example.com/write"}}))
     site = replace(site, apps=(replace(site.apps[0], custom_domains="/domains"), *site.apps[1:]))

@@ -31,6 +31,7 @@ WITHOUT_DEADLINE = {
     "app/stopping.py:stop_unit": ("each unit has TimeoutStopSec", "a job's unit has TimeoutStartSec too"),
     "app/watch_record.py:main": DAEMON,
     "app/watch_workers.py:run": DAEMON,
+    "app/watch_processes.py:watch_processes": DAEMON,
     "base/unreachable-mirrors.sh": "each download has a timeout",
     "custom_domains/serve_domains.py:main": DAEMON,
     "databases/watch_queries.py:main": DAEMON,
@@ -63,6 +64,7 @@ WITHOUT_DEADLINE = {
     "patroni/failover.py:withdraw_after_boot": "the unit has TimeoutStartSec",
     "patroni/heal.py:main": DAEMON,
     "patroni/heal.py:repair_replica": "each round fetches WAL and logs that, or ends the loop",
+    "patroni/lost_clients.py:main": DAEMON,
     "patroni/pages.py:stays_bad": "goes on only while the page keeps changing",
     "patroni/rewind.py:retry": "must not end while the primary is corrupt, and logs the reason",
     "pgbouncer/reconnect.py:reconnect": "ends after LOGIN_SECONDS",
@@ -74,6 +76,7 @@ WITHOUT_DEADLINE = {
     "standby/export-cache.sh": "each round exports a batch of keys, and has a timeout",
     "valkey/guard_password.py:main": DAEMON,
     "valkey/guard_password.py:watch": DAEMON,
+    "valkey/queues.py:watch_queues": DAEMON,
 }
 
 

@@ -12,7 +12,7 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.model.app import Job, Process
-from colonnade.onhost.steps import app_survey, pausing
+from colonnade.onhost.steps import app_survey, background, pausing
 from colonnade.operations.deploy.restart import _restart_process
 
 QUEUE = Process("queue", "python queue.py", settle=1)
@@ -181,6 +181,18 @@ def test_one_process_restarts_alone(bench, live):
     asyncio.run(_restart_process(bench.release, "queue"))
     assert units(bench) == ["colonnade-web-queue@1b.service", "colonnade-web@1.service", "colonnade-web@2.service"]
     assert is_whole(bench)
+
+
+def test_a_server_replaces_a_busy_instance_by_itself_and_only_once(bench, live):
+    machine, old = bench.world.machines["app1"], "colonnade-web-queue@1.service"
+    machine.busy = True
+    for _ in range(2):
+        on_server(bench, "app1", background.replace_instances, "web", [old])
+    assert units(bench) == ["colonnade-web-queue@1b.service", "colonnade-web@1.service", "colonnade-web@2.service"]
+    assert units(bench, "deactivating") == [old] and is_whole(bench)
+    machine.finish_tasks()
+    bench.write(main="2")
+    assert bench.world.serving(bench.deploy()) and is_whole(bench)
 
 
 def test_removed_processes_and_jobs_end(bench, live):

@@ -32,6 +32,16 @@ def alerts(layout: Layout) -> Iterable[Rule]:
     )
     if once := [supervisor_pattern(app.name, p.name) for app in apps for p in app.processes if p.once and p.settle]:
         yield _runs_nowhere(once)
+    if checked := "|".join(sorted(app.name for app in apps if any(process.health for process in app.processes))):
+        yield AlertRule(
+            "ProcessUnhealthy",
+            f'colonnade_process_healthy{{app=~"{checked}"}} == 0',
+            Severity.WARNING,
+            "app",
+            "the health command of {{ $labels.name }} fails on {{ $labels.server }}",
+            "It has failed for five minutes. A restart has not helped, or the command has never passed.",
+            for_="5m",
+        )
     if jobs := "|".join(sorted(AppUnit(app.name, job.name).stem for app in apps for job in app.jobs)):
         yield from _of_jobs(jobs)
 

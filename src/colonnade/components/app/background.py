@@ -23,6 +23,7 @@ from colonnade.model.fault import Fault
 from colonnade.model.resources import File, Package, Resource
 from colonnade.model.site import Server
 from colonnade.onhost.lib.unit_names import AppUnit
+from colonnade.onhost.programs.app.watch_processes import REPLACE_PROCESS
 from colonnade.onhost.steps.schedules import schedule_path
 
 JOB_IN_IMAGE = "/etc/systemd/system/colonnade-app-image-job.service"
@@ -55,6 +56,7 @@ def resources(app: App) -> Iterable[Resource]:
     # Also where the spec has no use for them: the way back of a failed apply starts the generation before.
     yield from python_program(RUN_JOB, "app.run_job")
     yield from python_program(RUN_WITH_LEASE, "app.run_with_lease")
+    yield from python_program(REPLACE_PROCESS, "app.replace_process")
     if app.image:
         yield from python_program(RUN_IN_UNIT, "app.run_in_unit")
 

@@ -21,12 +21,18 @@ RECOMMENDATIONS = (
     Recommendation("limit_requests", "true", "one slow page can take all other pages down"),
     Recommendation("watch", "30", "a release that breaks a page reaches all visitors"),
 )
+WITH_PROCESSES = (
+    *RECOMMENDATIONS,
+    Recommendation(
+        "restart_after_failover", "true", "a process that does not connect again stays idle after a failover"
+    ),
+)
 
 
 def missing_keys(site: Site) -> Iterable[Problem]:
     """Yield a problem for each key that an app lacks. Any value in the spec counts as a decision."""
     for app in site.apps:
-        for key, value, risk in RECOMMENDATIONS:
+        for key, value, risk in WITH_PROCESSES if app.processes else RECOMMENDATIONS:
             if key not in app.stated:
                 hint = f"add {key} = {value} to [apps.{app.spec_name}], then colonnade apply"
                 yield Problem(f"{app.spec_name}: {risk}", hint)

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from colonnade.components.app import background, once
 from colonnade.components.app.app_servers import command_line
 from colonnade.components.app.environment import FILE, environment, overrides
+from colonnade.components.app.process_index import process_index, restart_settings
 from colonnade.components.app.sandbox import APPLIED, environment_path, overrides_path, reserve_path
 from colonnade.components.app.unit_file import Program, templates_of, unit_file
 from colonnade.components.app.workers import environment_of, instances, port
@@ -52,7 +53,7 @@ def settings_files(layout: Layout, server: Server, app: App) -> Iterable[File]:
     index: Index = {
         "runtime": app.runtime,
         "workers": here.workers,
-        "processes": {p.name: {"count": p.count, "overlap": p.overlaps} for p in here.processes},
+        "processes": {process.name: process_index(app, process, server) for process in here.processes},
         "jobs": [job.name for job in here.jobs],
         "files": [file.path.removeprefix(f"{APPLIED}/") for file in files],
         "also_reads": [certificate.certificate_path] if app.tls else [],
@@ -95,7 +96,10 @@ def fingerprints(app: App, secret: Callable[[str], str | None] | None) -> dict[s
     """Returns a digest of each setting that the app's code may depend on, by its name for the operator."""
     values: dict[str, object] = {
         **{f"variable {name}": value for name, value in app.env},
-        **{f"process {p.name}": (p.command, p.count, p.drain, p.overlap, *_placement(p)) for p in app.processes},
+        **{
+            f"process {p.name}": (p.command, p.count, p.drain, p.overlap, *_placement(p), *restart_settings(app, p))
+            for p in app.processes
+        },
         **{f"job {job.name}": (job.command, job.at, job.limit, *_placement(job)) for job in app.jobs},
         **{f"secret {name}": secret and secret(name) for name in app.secrets},
         **{f"package {name}": name for name in app.packages},

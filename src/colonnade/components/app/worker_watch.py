@@ -1,9 +1,10 @@
-"""The daemon on each app server that replaces hung workers."""
+"""The daemon on each app server that replaces hung workers, and restarts processes."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
+from colonnade.components.app.process_index import has_watched_process
 from colonnade.components.app.sandbox import APPLIED, root
 from colonnade.components.app.workers import instances
 from colonnade.components.local_proxy.api import SOCKET
@@ -12,8 +13,9 @@ from colonnade.components.shared.programs import python_daemon
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
-from colonnade.model.resources import File, Resource
+from colonnade.model.resources import Directory, File, Resource
 from colonnade.model.site import Server, runs_on
+from colonnade.onhost.lib.metrics import FOLDER
 from colonnade.onhost.lib.unit_names import instance_name
 from colonnade.onhost.programs.app.watch_workers import AppSettings, Settings
 
@@ -24,9 +26,13 @@ MOST_TURNS = 3
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     apps = [app_settings(layout, server, app) for app in layout.site.apps if runs_on(server, app)]
-    if apps:
-        settings = Settings(address=server.address, proxy_socket=SOCKET, apps=apps)
-        yield from python_daemon(PROGRAM, "app.watch_workers", settings, File(UNIT, render("app", UNIT)))
+    process_apps = [app.name for app in layout.site.apps if has_watched_process(app)]
+    if apps or process_apps:
+        yield Directory(FOLDER)
+        settings = Settings(address=server.address, proxy_socket=SOCKET, apps=apps, process_apps=process_apps)
+        yield from python_daemon(
+            PROGRAM, "app.watch_workers", settings, File(UNIT, render("app", UNIT, metrics=FOLDER))
+        )
 
 
 def app_settings(layout: Layout, server: Server, app: App) -> AppSettings:

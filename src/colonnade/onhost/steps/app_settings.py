@@ -26,6 +26,9 @@ OCCASIONAL = {"SECRET_KEY_FALLBACKS", "COLONNADE_RUNS_URL"}
 class ProcessIndex(TypedDict):
     count: int
     overlap: bool
+    restart_after_failover: NotRequired[bool]
+    health: NotRequired[list[str]]
+    """The arguments of systemd-run for its health command."""
 
 
 class Index(TypedDict):

@@ -85,6 +85,26 @@ def write_process(app: str, generation: Generation, unit: str, after: Iterable[s
     record_process(app, unit, generation)
 
 
+def replace_instances(app: str, units: Iterable[str]) -> None:
+    """Gives running instances successors of their own generation, which work while those instances finish."""
+    recorded, replaced, successors = processes_of(app), list[str](), list[str]()
+    for unit in app_units.at_work([unit for unit in units if unit in recorded]):
+        generation, parts = recorded[unit], parse_unit(unit)
+        if not index_of(app, generation.settings)["processes"][parts.name]["overlap"]:
+            run(["systemctl", "try-restart", "--no-block", unit])
+        elif unit not in successors:
+            # An interrupted call may have written the successor already.
+            twins = (other for other in recorded if other != unit and first_name(other) == first_name(unit))
+            successor = next(twins, "") or _free_name(app, parts.name, parts.number)
+            write_process(app, generation, successor)
+            successors.append(successor)
+            replaced.append(unit)
+    if successors:
+        app_units.reload_systemd()
+        app_units.start(successors, wait=False)
+        end_processes(app, replaced)
+
+
 def _free_name(app: str, process: str, number: int) -> str:
     taken = written_units(app)
     for suffix in SUFFIXES:

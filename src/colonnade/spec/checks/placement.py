@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
 from colonnade.model.site import Role, Site
@@ -44,6 +45,9 @@ def app_problems(app: AppTable, keys: Keys) -> Iterator[Problem]:
         for key in sorted({"count", "overlap"} & process.model_fields_set) if process.once else ():
             text = "has no effect with once: one instance runs in the site"
             yield Problem((*keys, "processes", name, key), text, "remove one of the two", at_key=True)
+        if re.search(r"""(^|[\s"'=<])/tmp/""", process.health or ""):
+            text = "the health command has an empty /tmp of its own"
+            yield Problem((*keys, "processes", name, "health"), text, "write $COLONNADE_TMP for the process's /tmp")
     if app.disk:
         yield from _disk_problems(app, app.disk.path, keys)
     elif app.servers:

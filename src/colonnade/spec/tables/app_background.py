@@ -57,6 +57,12 @@ class ProcessTable(Table):
         description="Whether the process restarts gracefully after a failover. Without the key, the app's "
         "`restart_after_failover` applies.",
     )
+    health: Line | None = Field(
+        default=None,
+        examples=["find $COLONNADE_TMP/alive -mmin -2 | grep -q ."],
+        description="A command that exits with 0 while the process works. It runs every 20 seconds, with the "
+        "process's `/tmp` in `$COLONNADE_TMP`. A copy that has passed before restarts after three failures in a row.",
+    )
     overlap: bool = Field(
         default=True,
         description="Whether a new copy of the process may start while the old copy on that server is still finishing.",

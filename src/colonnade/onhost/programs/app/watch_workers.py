@@ -18,6 +18,7 @@ from colonnade.onhost.lib.haproxy import ask_haproxy
 from colonnade.onhost.lib.own_files import read_settings
 from colonnade.onhost.lib.systemd import warn
 from colonnade.onhost.programs.app.read_scoreboard import Request, Scoreboard
+from colonnade.onhost.programs.app.watch_processes import watch_processes
 from colonnade.onhost.programs.app.watched_worker import Worker, has_worked
 
 # All in seconds.
@@ -60,6 +61,8 @@ class Settings(TypedDict):
     address: str
     proxy_socket: str
     apps: list[AppSettings]
+    process_apps: list[str]
+    """The apps with a process that has `health` or `restart_after_failover`."""
 
 
 def main() -> None:
@@ -70,6 +73,8 @@ def main() -> None:
             worker = Worker(app["name"], instance, app["folder"], settings["address"], app["health_request"])
             watch = Watch(app, worker, replacing, partial(is_failing_over, settings["proxy_socket"]))
             threading.Thread(target=watch.run).start()
+    for name in settings["process_apps"]:
+        threading.Thread(target=watch_processes, args=(name, settings["proxy_socket"])).start()
 
 
 def is_failing_over(proxy_socket: str) -> bool:
