@@ -142,6 +142,7 @@ CAUSE = '[2] FATAL:  could not access file "missing"\n'
     ("earlier", "end", "expected"),
     [
         (f"[1] FATAL:  older\n{CAUSE}INFO: a\n", "INFO: b\n", f"{CAUSE}…\nINFO: b\n"),
+        (f"{CAUSE}[3] web@web FATAL:  password authentication failed\n", "INFO: b\n", f"{CAUSE}…\nINFO: b\n"),
         (f"{CAUSE}[3] FATAL:  the database system is starting up\n", "INFO: b\n", f"{CAUSE}…\nINFO: b\n"),
         ("[1] FATAL:  older\n", CAUSE, CAUSE),
         ("INFO: a\n", "INFO: b\n", "INFO: b\n"),

@@ -28,6 +28,8 @@ STARVED = 50
 STARVED_SECONDS = 900
 # Not "the database system is starting up", which PostgreSQL logs for each client that comes too early.
 FATAL = re.compile(r"\b(FATAL|PANIC):(?! +the database system is )")
+# `log_line_prefix` has a user and a database only in the lines of a client's session.
+OF_CLIENT = re.compile(r"\[\d+\] \S*@\S* FATAL:")
 
 
 class NotReady(Failed):
@@ -181,6 +183,11 @@ def journal(name: str) -> str:
 
 
 def with_fatal_error(end: str, recent: str) -> str:
-    """Puts the last fatal error of the recent lines before the end of a journal, unless the end has that error."""
-    errors = [line for line in recent.splitlines() if FATAL.search(line)]
+    """Puts the last fatal error of the recent lines before the end of a journal, unless the end has that error.
+
+    An error of the server itself counts before that of a client, such as a wrong password.
+    """
+    fatal = [line for line in recent.splitlines() if FATAL.search(line)]
+    of_server = [line for line in fatal if not OF_CLIENT.search(line)]
+    errors = of_server or fatal
     return f"{errors[-1]}\n…\n{end}" if errors and errors[-1] not in end else end
