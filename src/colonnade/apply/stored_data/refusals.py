@@ -59,7 +59,7 @@ def _moved_uploads(app: App, inventory: Inventory, intent: Intent) -> Iterator[U
     bucket = app.uploads.bucket.url.rstrip("/") if app.uploads.bucket else None
     if bool(bucket) != bool(volume.bucket):
         problem = f"the files are in {volume.bucket or 'the database'}, and apply does not move them; {UNCHANGED}"
-        hint = "change uploads back; docs/rename-or-remove-an-app.md has the steps of a move"
+        hint = "change uploads back; docs/delete-a-site.md has the steps of a move"
         yield UserError(where, problem, hint)
     elif bucket != volume.bucket and app.name not in intent.copied_uploads:
         problem = f"the content of the files is in {volume.bucket}, and apply does not copy it; {UNCHANGED}"
