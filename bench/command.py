@@ -42,3 +42,11 @@ def best(again: Callable[[], Run], times: int = 5) -> Run:
     again()
     runs = [again() for _ in range(times)]
     return next((r for r in runs if r.code), min(runs, key=lambda r: r.seconds))
+
+
+def seconds_of(*words: str) -> float:
+    """Runs colonnade, and ends the benchmark if that fails."""
+    done = colonnade(*words)
+    if done.code:
+        raise SystemExit(done.errors)
+    return done.seconds

@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from statistics import median
 
-from bench.command import colonnade
+from bench.command import colonnade, seconds_of
 from bench.growth import APP
 from bench.row import Row, at_most, skipped
 
@@ -36,7 +36,7 @@ def compared(spec: Path) -> Iterable[Row]:
         spec = Path(folder, "colonnade.toml")
         spec.write_text(SPEC)
         try:
-            _seconds("lab", "up", "-f", str(spec))
+            seconds_of("lab", "up", "-f", str(spec))
             rounds = [_round(spec, number) for number in range(ROUNDS)]
         finally:
             colonnade("lab", "down", "-f", str(spec))
@@ -48,11 +48,4 @@ def _round(spec: Path, number: int) -> dict[str, float]:
     with (spec.parent / "app/pages.py").open("a") as source:
         source.write(f"# {number}\n")
     apps = ("own", "debians") if number % 2 else ("debians", "own")
-    return {app: _seconds("deploy", "--app", app, "-e", "lab", "-f", str(spec)) for app in apps}
-
-
-def _seconds(*words: str) -> float:
-    done = colonnade(*words)
-    if done.code:
-        raise SystemExit(done.errors)
-    return done.seconds
+    return {app: seconds_of("deploy", "--app", app, "-e", "lab", "-f", str(spec)) for app in apps}

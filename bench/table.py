@@ -38,6 +38,7 @@ from bench import (
     sockets,
     takeover,
     trial,
+    tunnel,
     uploads,
     watching,
 )
@@ -99,6 +100,7 @@ NAMED: dict[str, Part] = {
     "looking": looking.against_release,
     "distance": distance.compared,
     "try": trial.compared,
+    "tunnel": tunnel.compared,
     "own-python": own_python.compared,
     "restore": restore.against_release,
     "takeover": takeover.pauses,

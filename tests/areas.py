@@ -306,6 +306,10 @@ AREAS = {
         _in("lab/healing", "settings full_cache"),
         "onhost/programs/patroni/apply_dynamic onhost/programs/valkey/find_primary",
     ),
+    "sql-access": Area(
+        _in("lab/sql_access", "one_server three_servers"),
+        "operations/sql_access cli/db_access model/readers components/*/readers.py components/databases/programs/grant",
+    ),
     "standby": Area(
         _in("lab/standby", "operations"),
         "components/standby apply/standby design/standby observe/standby operations/serving_site onhost/steps/follower "

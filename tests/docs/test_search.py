@@ -15,8 +15,8 @@ pytestmark = pytest.mark.browser
 SITE = ROOT / "build/docs/site"
 MISSING_LIBRARY = "troubleshooting/#a-system-library-is-missing-cannot-open-shared-object-file"
 ANSWERS = {
-    "read only database user": "data/#give-an-analyst-or-a-bi-tool-read-only-sql",
-    "metabase": "data/#give-an-analyst-or-a-bi-tool-read-only-sql",
+    "read only database user": "read-only-sql/#give-an-analyst-or-a-bi-tool-read-only-sql",
+    "metabase": "read-only-sql/#give-an-analyst-or-a-bi-tool-read-only-sql",
     "how much does it cost": "sizing/#what-a-site-costs",
     "pricing": "sizing/#what-a-site-costs",
     "delete everything": "delete-a-site/#delete-everything",

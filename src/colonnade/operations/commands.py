@@ -74,7 +74,7 @@ COMMANDS = {
     "psql": ACTS | May.HIDE_ARGUMENTS | May.PASS_OPTIONS,
     "db import": CHANGES | May.HIDE_ARGUMENTS,
     "db follow": CHANGES | May.HIDE_ARGUMENTS,
-    **{f"db {verb}": ACTS for verb in ("export", "copy", "start-jobs", "make-room")},
+    **{f"db {verb}": ACTS for verb in ("export", "copy", "start-jobs", "make-room", "tunnel", "reader")},
     "uploads import": ACTS,
     "uploads export": ACTS,
     "delete-data": CHANGES,

@@ -83,6 +83,7 @@ def app_keys(site: Site, app: App) -> dict[str, str]:
         "host": f'"{host(app.name)}"',
         "workers": str(app.workers),
         "deploy_keys": f'["$(cat {app.name}.key.pub)"]',
+        "database.readers.bi.ssh_key": f'"$(cat {app.name}.key.pub)"',
         "env.LEDGER": f'"{app.name}"',
         "jobs.tick.at": f'"*:*:0/{site.job_seconds}"',
         "uploads.url": f'"/ledger/{app.name}-media/"',

@@ -15,6 +15,7 @@ from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.onhost.lib.bucket import SECONDS
 from colonnade.onhost.lib.standby_paths import EXPORTS, FOLLOWER
 from tests.lab.machines import on
+from tests.lab.sql_access.clients import new_key, reading
 from tests.lab.standby.pair import PRODUCTION, STANDBY, add_standby, with_one_server
 from tests.lab.waiting import until
 
@@ -25,7 +26,8 @@ SLOW_JOB = 'jobs.slow = { command = "python shop.py slow", at = "*:*:0/15" }\n'
 
 def prepare(spec):
     with_one_server(spec)
-    spec.write_text(spec.read_text() + SLOW_JOB)
+    reader = f'database.readers.bi = {{ ssh_key = "{new_key(spec.with_name("bi"))}", tables = ["keys"] }}\n'
+    spec.write_text(spec.read_text() + reader + SLOW_JOB)
 
 
 def test_doctor_the_rehearsal_and_a_takeover_refuse_a_stale_checkout(pair):
@@ -54,6 +56,10 @@ def test_a_planned_takeover_lets_jobs_finish_and_ends_with_a_visit(pair):
     assert visitor.written.keys() <= set(visitor.get("/contents")["rows"])
     runs = on(pair.lab, "a", "journalctl --namespace='*' -u colonnade-web-slow -o cat --no-pager")
     assert runs.count("slow began") == runs.count("slow ended") > 0, runs
+    with reading(pair.lab, "bi", "s1", STANDBY) as reader:
+        assert visitor.written.keys() <= set(reader.ask("TABLE keys").split())
+        assert "permission denied" in reader.ask("TABLE migrations")
+    assert on(pair.lab, "s1", "systemctl is-active colonnade-readers") == "active\n"
 
 
 def archive_segment(pair):

@@ -22,7 +22,7 @@ COUNTERPARTS = {
         "docs/delete-a-site.md has the steps for a whole site; for a lab: colonnade lab down",
     ),
     "remove": (
-        "colonnade scale ROLE --remove SERVER for a server; docs/rename-or-remove-an-app.md#remove-an-app for an app; "
+        "colonnade scale ROLE --remove SERVER for a server; docs/delete-a-site.md#remove-an-app for an app; "
         "docs/delete-a-site.md for everything"
     ),
     **dict.fromkeys(
@@ -34,11 +34,11 @@ COUNTERPARTS = {
     "pg:backups:capture": "colonnade backup now",
     "pg:backups:restore": "colonnade restore",
     **dict.fromkeys(("pg:backups", "backups"), "colonnade backup list"),
-    **dict.fromkeys(("pg:credentials", "tunnel"), "docs/read-only-sql.md, for an analyst or a BI tool"),
+    **dict.fromkeys(("pg:credentials", "tunnel"), "colonnade db tunnel; for a BI tool: colonnade db reader NAME"),
     **dict.fromkeys(("pg", "sql", "dbshell"), "colonnade psql for SQL; colonnade top for slow queries and locks"),
     **dict.fromkeys(("domains", "domain", "certs"), "set `domain` in the spec: docs/domains.md#change-the-domain"),
-    **dict.fromkeys(("rename", "apps:rename"), "docs/rename-or-remove-an-app.md, or docs/domains.md#change-the-domain"),
-    **dict.fromkeys(("cost", "costs", "price"), "docs/costs.md has an example bill"),
+    **dict.fromkeys(("rename", "apps:rename"), "docs/delete-a-site.md, or docs/domains.md#change-the-domain"),
+    **dict.fromkeys(("cost", "costs", "price"), "docs/sizing.md has an example bill"),
     "maintenance:on": "colonnade maintenance on",
     "maintenance:off": "colonnade maintenance off",
     "releases:rollback": "colonnade rollback",

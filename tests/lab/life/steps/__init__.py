@@ -30,6 +30,7 @@ LEFT_OUT = {
     "alerts test": "needs a receiver, and changes nothing on the site",
     "backup sheet": "records only that the operator has kept the sheet",
     "db follow": "needs a database outside the site",
+    "db tunnel": "runs until Ctrl-C; `db reader` logs in along the same way",
     "db copy": "needs a second site",
     "stand-by": "needs a second site; the areas `takeovers` and `standby` are the life of a pair",
     "take-over": "as `stand-by`",

@@ -135,6 +135,22 @@ class Export(AppStep):
 
 
 @dataclass(frozen=True)
+class LogInAsReader(AppStep):
+    name, commands = "log-in-as-reader", ("db reader",)
+    changes_site = False
+
+    @classmethod
+    def choices(cls, site, number):
+        return [] if "database" in site.without else super().choices(site, number)
+
+    def script(self, site):
+        return Script(f"colonnade db reader bi {self.options(site)}")
+
+    def expected_output(self, site):
+        return f"{self.app}-bi-reader"
+
+
+@dataclass(frozen=True)
 class Import(AppStep):
     """Replaces an app's rows by those of an export, and adds the files of that export."""
 

@@ -1,0 +1,1 @@
+"""SQL from outside the site: `db tunnel` for operators, and `db reader`."""
