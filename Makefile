@@ -12,10 +12,10 @@ unexport PYTHONDONTWRITEBYTECODE
 help: ## show this list
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' Makefile | expand -t 24
 
-demo: setup-lab ## the guestbook on ten machines of this computer, in a few minutes (root)
+demo: setup-lab ## the guestbook on ten machines of this computer, in a few minutes (calls sudo)
 	@scripts/demo $(DEMO)
 
-demo-down: setup-lab ## take the demo's machines away again (root)
+demo-down: setup-lab ## take the demo's machines away again (calls sudo)
 	@$(BIN)/colonnade lab down -f $(DEMO)
 
 check: setup ## linters, types and quick tests, in a few minutes
@@ -24,19 +24,19 @@ check: setup ## linters, types and quick tests, in a few minutes
 check-changed: setup ## what your changes touch: ruff, and the tests closest to them, in ten seconds
 	@scripts/check-changed
 
-test: setup ## the gate: check, slow and browser tests, and one site in the lab; without root, all that can run
+test: setup ## the gate: check, slow and browser tests, and one site in the lab; without sudo, all that can run
 	@scripts/test gate
 
-test-area: setup ## areas of tests/areas.py, such as AREA=backups (root)
+test-area: setup ## areas of tests/areas.py, such as AREA=backups (calls sudo)
 	@scripts/test areas $(or $(AREA),"")
 
-test-oldest: setup ## the areas whose last pass is oldest, for MINUTES=60, from a copy of HEAD (root)
+test-oldest: setup ## the areas whose last pass is oldest, for MINUTES=60, from a copy of HEAD (calls sudo)
 	@scripts/test oldest $(or $(MINUTES),60) $(AREA)
 
-test-long: setup ## all areas, for hours (root)
+test-long: setup ## all areas, for hours (calls sudo)
 	@scripts/test areas
 
-test-all: test test-long ## the gate, then all areas (root)
+test-all: test test-long ## the gate, then all areas (calls sudo)
 
 which-area: setup ## the areas that CI runs for HEAD, or for COMMIT=…
 	@scripts/test which $(COMMIT)
@@ -79,7 +79,7 @@ types:
 
 lint:
 	@$(BIN)/ruff check --quiet . $(SCRIPTS)
-	@$(BIN)/shellcheck --severity=warning $(shell find src -name '*.sh') scripts/setup scripts/lock
+	@$(BIN)/shellcheck --severity=warning $(shell find src -name '*.sh') scripts/setup scripts/lock scripts/test-as-root
 	@$(BIN)/sqlfluff lint $(shell find src -name '*.sql')
 	@$(BIN)/python scripts/reference --check
 
