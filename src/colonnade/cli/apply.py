@@ -8,6 +8,7 @@ from typing import Annotated
 import typer
 
 from colonnade.cli.common.completion import app_names
+from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.cli.output.plan import as_text
@@ -77,4 +78,4 @@ def show_applied(applied: operation.Applied) -> None:
     if applied.plan.changes:
         print(f"{applied.site.name}: applied {counted(len(applied.plan.changes), 'change')} in {applied.seconds:.1f} s")
     else:
-        print(as_text(applied.site, applied.plan, applied.seconds, applied.servers))
+        print(with_given_options(as_text(applied.site, applied.plan, applied.seconds, applied.servers)))

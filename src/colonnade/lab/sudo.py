@@ -91,7 +91,7 @@ def as_root(function: Callable[Parameters, Result]) -> Callable[Parameters, Resu
     def run(*arguments: Parameters.args, **keywords: Parameters.kwargs) -> Result:
         if is_root():
             return function(*arguments, **keywords)
-        log = next((argument for argument in arguments if callable(argument)), None)
+        log: Any = next(filter(callable, arguments), None)
         without_log = tuple(... if callable(argument) else argument for argument in arguments)
         variables = {name: os.environ[name] for name in PROXY_VARIABLES if name in os.environ}
         result: Result = _request(Call(run, without_log, keywords, variables), log)
