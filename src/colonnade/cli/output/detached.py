@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 from typing import Any
 
+from colonnade.cli.output.logs import visible
 from colonnade.model.durations import describe_length
 from colonnade.observe.detached import DetachedCommands
 from colonnade.onhost.steps.detached import Detached
@@ -38,7 +39,7 @@ def _lines(listed: DetachedCommands) -> Iterator[str]:
         sign = "…" if command["state"] == "running" else "✓" if has_finished else "✗"
         started = f"{datetime.fromtimestamp(command['started'], UTC).astimezone():%Y-%m-%d %H:%M}"
         yield f"{sign} {command['name']} on {server} {state_text(command)}"
-        yield f"    {command['command']} (release {command['release']}, started {started} by {command['who']})"
+        yield visible(f"    {command['command']} (release {command['release']}, started {started} by {command['who']})")
     yield from (f"? {failure.where}: {failure.problem}" for failure in listed.failures)
 
 

@@ -10,7 +10,7 @@ from colonnade.operations.deploy.fleet_state import AppState
 from colonnade.operations.deploy.history import last_live
 
 VERSION = 1
-COLUMNS = "{:<14}{:<22}{:<24}{:<18}{}"
+COLUMNS = "{:<13} {:<21} {:<23} {:<17} {}"
 
 
 @dataclass(frozen=True, slots=True)
