@@ -28,6 +28,7 @@ NEEDS = {
     "APP.concurrency APP.long_requests": "APP.limit_requests",
     "APP.static_url": "APP.static",
     "APP.drill.write": "APP.drill.body",
+    "APP.uploads.public": "APP.uploads.url",
     "APP.uploads.bucket": "APP.uploads.access_key APP.uploads.secret_key",
     "alerts.email": "alerts.smtp",
     "alerts.smtp.password": "alerts.smtp.user",
@@ -43,10 +44,10 @@ NEEDS = {
 }
 EXCLUDES = {
     "APP.asgi": "APP.wsgi",
-    "APP.asgi APP.wsgi": "APP.command APP.dockerfile APP.image APP.entrypoint APP.writable APP.port",
+    "APP.asgi APP.wsgi": "APP.command APP.dockerfile APP.image APP.entrypoint APP.port",
     "APP.command APP.port": "APP.server",
     "APP.dockerfile": "APP.image",
-    "APP.dockerfile APP.image APP.entrypoint APP.writable": "APP.server APP.python APP.packages APP.build APP.collect",
+    "APP.dockerfile APP.image APP.entrypoint": "APP.server APP.python APP.packages APP.build APP.collect",
     "APP.private": "APP.host APP.prefix APP.custom_domains APP.page_cache",
     "APP.disk": "APP.workers APP.processes.*.servers APP.jobs.*.servers",
     "APP.processes.*.once": "APP.processes.*.count APP.processes.*.overlap",

@@ -94,11 +94,20 @@ def test_a_redirect_to_a_subdomain_needs_its_host():
     [
         ("/static/css/site.css", 'static = "shop/static"'),
         ("/assets/css/site.css", 'static = "shop/static" and static_url = "/assets/"'),
-        ("/files/2026/a.png", 'uploads = { path = "media", url = "/files/" }, if everybody may read all uploads'),
     ],
 )
 def test_a_static_file_is_looked_for_in_the_folder_and_the_uploads(path, fix):
     assert pages.missing_static_file(APP, path, ["media/2026/a.png"], ["shop/static/css/site.css"]).fix == fix
+
+
+def test_no_advice_publishes_an_upload_that_the_app_does_not_find():
+    fix = pages.missing_static_file(APP, "/files/2026/a.png", ["media/2026/a.png"], []).fix
+    assert '"${UPLOADS}"' in fix and "url =" not in fix
+
+
+def test_a_login_is_seen_on_a_page_that_changes():
+    changing = [Answer(200, body=word) for word in ("early", "late")]
+    assert pages.workers_with_login([Answer(302)] * 2, [changing, changing]) == [True, True]
 
 
 @pytest.mark.parametrize(("path", "is_fact"), [("/a.css?v=1", True), ("/favicon.ico", False), ("/nothing", False)])

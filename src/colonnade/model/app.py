@@ -120,6 +120,7 @@ class Database:
     extensions: tuple[str, ...] = ()
     locale: str | None = None
     """ICU's name. Only a new database gets it."""
+    schemas: tuple[str, ...] = ()
     readers: tuple[Reader, ...] = ()
 
 
@@ -181,6 +182,8 @@ class Uploads:
     """Whether uploaded HTML and SVG are pages with the site's rights."""
     juicefs: Executable | None = None
     """In place of the one that colonnade comes with."""
+    public: str | None = None
+    """The only folder below `path` that nginx serves at `url`; all of `path` when None."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -207,6 +210,8 @@ class App:
     """The version of the interpreter in each release, like `3.12`; Debian's Python when None."""
     packages: tuple[str, ...] = ()
     """Debian packages that its code needs."""
+    writable: tuple[str, ...] = ()
+    """What it may change in its own folder until its next start. An image has its own list."""
     image: ContainerImage | None = None
     port: int | None = None
     """Where its program listens whatever PORT says. The kernel gives each worker its own port instead."""

@@ -182,6 +182,7 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
         renamed_to=None if app.stored_as in (None, name) else name,
         path=code,
         image=_image(app) if images.in_image(app) else None,
+        writable=() if images.in_image(app) else app.writable,
         hosts=app.host,
         static_url=app.static_at,
         health=app.health or app.prefix,
@@ -226,7 +227,9 @@ def _uploads(table: UploadsTable, folder: Path) -> Uploads:
         ca = read_text(resolve(table.ca, folder)) if table.ca else None
         bucket = Bucket(table.bucket, table.access_key, table.secret_key, table.region, ca, table.uri_style)
     juicefs = _executable(resolve(table.juicefs, folder)) if table.juicefs else None
-    return Uploads(table.path, table.url, _gigabytes(table.size), bucket, table.days, table.scripts, juicefs)
+    return Uploads(
+        table.path, table.url, _gigabytes(table.size), bucket, table.days, table.scripts, juicefs, table.public
+    )
 
 
 def _executable(path: Path) -> Executable:

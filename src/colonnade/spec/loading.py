@@ -23,6 +23,7 @@ from colonnade.spec.checks import (
     certificate_accounts,
     component_hosts,
     networks,
+    packages,
     placement,
     postgres,
     uploads,
@@ -225,6 +226,7 @@ def _site(spec: SpecTable, document: Document, folder: Path, needs_code: bool) -
     others = (*networks.front_problems(site, spec.ssh.allow), *networks.balancer_problems(site, server_entries))
     fail_on((*problems, *others, *edge_checks.problems(site, edge.redirects(spec))), document.positions)
     notes = (*notes, *caches.notes(site), *postgres.notes(site), *uploads.notes(site.apps), *edge_checks.notes(site))
+    notes = (*notes, *packages.notes(site.apps))
     return site, notes, {role: tuple(dict.fromkeys(names)) for role, names in server_entries.roles.items()}
 
 

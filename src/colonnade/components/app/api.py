@@ -14,11 +14,13 @@ from colonnade.components.app.sandbox import RELEASES, account, reserve_path, re
 from colonnade.components.app.settings import differences, fingerprints, index_path
 from colonnade.components.app.unit_file import TRANSLATE_PORT
 from colonnade.components.app.workers import CROWDED, instances, port, position_of, unit
+from colonnade.components.app.writable import INITIAL, WRITABLE, copying_start, copying_words
 from colonnade.onhost.programs.app.run_with_lease import EXPIRY as LEASE_EXPIRY
 
 __all__ = [
     "CHOOSE_ROLE",
     "CROWDED",
+    "INITIAL",
     "LEASE_EXPIRY",
     "MOUNT_SOCKETS",
     "PYTHON",
@@ -30,6 +32,7 @@ __all__ = [
     "RUN_JOB",
     "SET",
     "TRANSLATE_PORT",
+    "WRITABLE",
     "OldCopy",
     "account",
     "adopt_image",
@@ -37,6 +40,8 @@ __all__ = [
     "close_connections",
     "collect_unit",
     "command_line",
+    "copying_start",
+    "copying_words",
     "describe_old_copy",
     "differences",
     "end_command",

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 from colonnade.components.app.ending import WEBSOCKETS, closing
+from colonnade.components.app.writable import copying_words
 from colonnade.model.app import App
 from colonnade.model.container_image import RUN, SHELL
 from colonnade.model.layout import Certificate
@@ -59,7 +60,7 @@ def start_command(app: App, command: str | None) -> str:
 
 def release_command(app: App, command: str) -> tuple[str, ...]:
     """A user's command as the words of a transient unit."""
-    return (RUN, SHELL, "-c", command) if app.image else ("/bin/sh", "-c", command)
+    return (RUN, SHELL, "-c", command) if app.image else (*copying_words(app), "/bin/sh", "-c", command)
 
 
 def command_line(app: App, server: Server, tls: Certificate, python: str = PYTHON, threads: int | None = None) -> str:

@@ -10,6 +10,7 @@ from types import MappingProxyType
 from colonnade.components.shared.cache_socket import cache_socket
 from colonnade.components.shared.postgres.clients import PORTS, RUNS_POOL, SOCKET_FOLDERS, Client
 from colonnade.components.shared.rendering import render
+from colonnade.components.uploads.api import uploads_mount
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.vault import Vault
@@ -42,6 +43,7 @@ REFERENCES = MappingProxyType(
         "VALKEY_PORT": "",
         "VALKEY_USER": "",
         "VALKEY_PASSWORD": "",
+        "UPLOADS": "the absolute path of the folder `uploads`",
     }
 )
 """Names that a value of `env` may hold as `${NAME}`, besides the app's secrets."""
@@ -96,6 +98,7 @@ def values(
         "VALKEY_PORT": str(app.cache_port),
         "VALKEY_USER": name,
         "VALKEY_PASSWORD": passwords["cache"],
+        "UPLOADS": uploads_mount(app),
         **dict(app.private_urls),
     }
 

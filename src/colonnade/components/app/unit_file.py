@@ -5,9 +5,10 @@ A server writes a generation's units from it, with the generation's release in p
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from colonnade.components.app.sandbox import APPLIED, HOME, PATH, apart, environment_path, overrides_path, root
+from colonnade.components.app.writable import copying_start
 from colonnade.components.shared.postgres.clients import Client
 from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
@@ -62,7 +63,7 @@ def unit_file(app: App, program: Program) -> str:
         "app",
         TEMPLATE,
         app=app,
-        program=program,
+        program=replace(program, start=copying_start(app, program.start)),
         release=release,
         home=HOME,
         shared=environment_path(app),

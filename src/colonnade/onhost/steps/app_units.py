@@ -58,7 +58,7 @@ def with_own_python(unit: str, release: str) -> str:
     """Has a worker's unit start the release's interpreter, if there is one. So any settings can run any release."""
     if not os.path.islink(f"{release}/python"):
         return unit
-    return unit.replace(f"ExecStart=/usr/bin/python3 {LAUNCHERS}", f"ExecStart={release}/site/bin/python3 {LAUNCHERS}")
+    return unit.replace(f"/usr/bin/python3 {LAUNCHERS}", f"{release}/site/bin/python3 {LAUNCHERS}")
 
 
 def boot_link(unit: str) -> str:

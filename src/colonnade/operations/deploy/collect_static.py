@@ -24,6 +24,7 @@ from colonnade.operations.deploy.build.archive import Member
 from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.build.failed_output import shown
 from colonnade.operations.deploy.build.layer import layer
+from colonnade.operations.deploy.build.writable import with_writable
 from colonnade.operations.deploy.kept_output import KeptOutput
 from colonnade.operations.deploy.server_steps import QUICK, AppServers, in_time
 from colonnade.remote.agent import ask
@@ -91,7 +92,10 @@ class Collection:
     async def _fetch(self, server: Server) -> bytes:
         status, archive, error = await self.servers.read_collected(server)
         if status:
-            raise UserError(server.name, "the collected files could not be read", detail=error.decode(errors="replace"))
+            hint = "if a link leads to files that are not shipped, add a line like !node_modules/ to .colonnadeignore"
+            raise UserError(
+                server.name, "the collected files could not be read", hint, detail=error.decode(errors="replace")
+            )
         return archive
 
 
@@ -119,7 +123,7 @@ def completed(app: App, bundle: Bundle, output: Path) -> Bundle:
         folder = PurePosixPath(app.static)
         link = Member(folder.as_posix(), b"", target=f"{'../' * len(folder.parts)}{assets.name}")
         members, others = overlaid(members, (link,)), (*others, assets)
-    return replace(bundle, layers=(layer("app", members, own=app.python), *others))
+    return replace(bundle, layers=(layer("app", with_writable(app, members), own=app.python), *others))
 
 
 def _written(folder: Path) -> tuple[Member, ...]:

@@ -7,7 +7,14 @@ import shlex
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass
 
-from colonnade.components.app.api import CHOOSE_ROLE, release_probe_name, reserve_path, root, unit_properties
+from colonnade.components.app.api import (
+    CHOOSE_ROLE,
+    copying_words,
+    release_probe_name,
+    reserve_path,
+    root,
+    unit_properties,
+)
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App, Job
 from colonnade.model.container_image import ENTER
@@ -50,7 +57,8 @@ def in_release(app: App, command: Iterable[str]) -> Invocation:
 
     In an image it runs without the ENTRYPOINT, as in `docker exec`.
     """
-    return Invocation((*((ENTER,) if app.image else FIND_PROGRAM), *command), unit_properties(app, LIVE))
+    start = (ENTER,) if app.image else (*copying_words(app), *FIND_PROGRAM)
+    return Invocation((*start, *command), unit_properties(app, LIVE))
 
 
 async def in_live_generation(remote: Remote, app: App, invocation: Invocation) -> Invocation:

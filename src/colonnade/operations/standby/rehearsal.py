@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from time import perf_counter
 
-from colonnade.components.app.api import PYTHON_OF_RELEASE, TRANSLATE_PORT, command_line, port
+from colonnade.components.app.api import PYTHON_OF_RELEASE, TRANSLATE_PORT, command_line, copying_start, port
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.finding import Finding
@@ -135,6 +135,6 @@ class _Worker:
         if app.port:
             yield f"ExecStartPre=+/usr/bin/python3 -I {TRANSLATE_PORT} {app.port}"
         certificate = self.layout.certificate(f"app-{app.name}", server)
-        yield f"ExecStart={command_line(app, server, certificate, PYTHON_OF_RELEASE)}"
+        yield f"ExecStart={copying_start(app, command_line(app, server, certificate, PYTHON_OF_RELEASE))}"
         # In case the operator's command does not get to its end.
         yield f"RuntimeMaxSec={app.start + 60}\n"

@@ -23,6 +23,7 @@ REASONS = {
     "collect": ("an image has its static files when it is built", "write RUN … in the Dockerfile"),
 }
 """Keys that have no place beside an image: why, and what to do instead."""
+SERVE_IT_YOURSELF = "nginx would not see the changes: remove static, so that the app serves these files"
 
 
 def in_image(app: AppTable) -> bool:
@@ -35,10 +36,11 @@ def problems(app: AppTable, keys: Keys, folder: Path) -> Iterator[Problem]:
         text = f"has no effect with {'asgi' if app.asgi else 'wsgi'}: {app.server} gets its port from colonnade"
         yield Problem((*keys, "port"), text, "remove it", at_key=True)
     if not in_image(app):
-        for key in (*OF_BUILD, *OF_IMAGE):
+        for key in (*OF_BUILD, "entrypoint"):
             if key in given:
                 yield Problem((*keys, key), "has no effect without an image", 'add dockerfile = "…"', at_key=True)
         yield from _absolute_folders(app, keys)
+        yield from _writable_beside_code(app, keys)
         return
     if app.dockerfile is not None and app.image is not None:
         text = "both dockerfile and image: expected only one of them"
@@ -59,11 +61,29 @@ def problems(app: AppTable, keys: Keys, folder: Path) -> Iterator[Problem]:
             yield Problem((*keys, "writable", i), "leads out of its folder", "write the path without ..")
 
 
-def _absolute_folders(app: AppTable, keys: Keys) -> Iterator[Problem]:
-    """Only an image has folders outside of the app's."""
+def _named_folders(app: AppTable) -> dict[str, str]:
     folders = {"static": app.static, "uploads": app.uploads.path if app.uploads else None}
     folders["disk"] = app.disk.path if app.disk else None
-    for key, path in folders.items():
-        if path and PurePosixPath(path).is_absolute():
+    return {key: path for key, path in folders.items() if path}
+
+
+def _writable_beside_code(app: AppTable, keys: Keys) -> Iterator[Problem]:
+    taken = [(key, PurePosixPath(path)) for key, path in _named_folders(app).items()]
+    for i, path in enumerate(map(PurePosixPath, app.writable)):
+        where = (*keys, "writable", i)
+        if path.is_absolute() or ".." in path.parts or not path.parts:
+            yield Problem(where, f"{path} is not below the app's folder", 'name a folder inside it, like "tmp"')
+            continue
+        for key, other in taken:
+            if path.is_relative_to(other) or other.is_relative_to(path):
+                hint = SERVE_IT_YOURSELF if key == "static" else "name a folder beside it"
+                yield Problem(where, f'{path} overlaps "{other}" of {key}', hint)
+        taken.append(("writable", path))
+
+
+def _absolute_folders(app: AppTable, keys: Keys) -> Iterator[Problem]:
+    """Only an image has folders outside of the app's."""
+    for key, path in _named_folders(app).items():
+        if PurePosixPath(path).is_absolute():
             hint = f'write it as it is inside the app, like "{PurePosixPath(path).name}"'
             yield Problem((*keys, key), f"{path} is outside of the app", hint)

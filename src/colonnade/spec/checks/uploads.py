@@ -28,12 +28,14 @@ def problems(apps: Mapping[str, AppTable], folder: Path) -> Iterator[Problem]:
     urls, by_stored_name = dict[str, str](), {app.stored_as or name: name for name, app in apps.items()}
     for name, app in apps.items():
         if app.uploads is None:
+            yield from _references(name, app)
             continue
         keys = ("apps", name, "uploads")
         yield from (Problem(keys, text, hint) for text, hint in _folder(app, app.uploads, resolve(app.path, folder)))
+        yield from _public_part(app.uploads, (*keys, "public"))
         yield from _files(app.uploads, keys, folder)
         for variable, value in app.env.items():
-            if url := sqlite_url(value, app.uploads.path):
+            if url := sqlite_url(value.replace("${UPLOADS}", app.uploads.path), app.uploads.path):
                 yield Problem(("apps", name, "env", variable), f"{url} {SQLITE}", "use ${DATABASE_URL}")
         database = f"{app.stored_as or name}_uploads"
         for other in by_stored_name.keys() & {database, f"{database}_blocks"}:
@@ -49,6 +51,22 @@ def problems(apps: Mapping[str, AppTable], folder: Path) -> Iterator[Problem]:
             yield Problem(keys, f"the static files have the url {url}", 'choose another, like "/media/"')
         elif url:
             urls[url] = name
+
+
+def _references(name: str, app: AppTable) -> Iterator[Problem]:
+    """Yields the variables that refer to the uploads of an app without any."""
+    for variable, value in app.env.items():
+        if "${UPLOADS}" in value.replace("$${", "") and "UPLOADS" not in app.secrets:
+            yield Problem(
+                ("apps", name, "env", variable), "the app has no uploads to refer to", 'add uploads = "uploads"'
+            )
+
+
+def _public_part(uploads: UploadsTable, keys: Keys) -> Iterator[Problem]:
+    if uploads.public and not uploads.url:
+        yield Problem(keys, "has no effect without url", f'add url = "/{uploads.public}/"')
+    elif uploads.public and {".", ".."} & set(uploads.public.split("/")):
+        yield Problem(keys, f"is no folder below {uploads.path}", 'name a folder inside it, like "images"')
 
 
 def _files(uploads: UploadsTable, keys: Keys, folder: Path) -> Iterator[Problem]:

@@ -10,6 +10,7 @@ from colonnade.components.shared.spec_table import Table
 from colonnade.model.option_values import Region, SecretName, require_bucket_keys
 from colonnade.spec.tables.values import (
     BUCKET,
+    FOLDER,
     IMAGE_PATH,
     URL_FOLDER,
     DiskSize,
@@ -31,6 +32,12 @@ class UploadsTable(Table):
         examples=["/media/"],
         description="The URL path at which nginx serves the uploaded files to everybody. Without the key, the app "
         "decides who gets which file.",
+    )
+    public: str | None = Field(
+        default=None,
+        pattern=FOLDER,
+        examples=["images"],
+        description="The only folder below `path` that nginx serves at `url`. All other uploaded files stay private.",
     )
     size: DiskSize = Field(
         default="10G",

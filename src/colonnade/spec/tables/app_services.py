@@ -8,7 +8,10 @@ from pydantic import Field
 
 from colonnade.components.shared.spec_table import Table
 from colonnade.components.valkey.api import CacheSize, Policy
+from colonnade.model.option_values import shaped
 from colonnade.spec.tables.values import EVENTS, EXTENSION, LOCALE, NAME, TABLE, PublicKey
+
+SCHEMA = r"(?!pg_)[a-z][a-z0-9_]{0,62}"
 
 
 class CacheTable(Table):
@@ -71,6 +74,14 @@ class DatabaseTable(Table):
         default=(),
         examples=[["vector", "postgis"]],
         description="The PostgreSQL extensions that the site installs, and creates in the app's database.",
+    )
+    schemas: tuple[
+        Annotated[str, shaped(SCHEMA, "a name in lower case that does not begin with pg_", "queue")], ...
+    ] = Field(
+        default=(),
+        examples=[["cache", "queue", "cable"]],
+        description="The schemas that the site creates in the app's database, for an app that expects several "
+        "databases. A schema that you remove from the list keeps its data.",
     )
     locale: str | None = Field(
         default=None,

@@ -107,8 +107,9 @@ class AppTable(Table):
     )
     writable: tuple[Annotated[str, Field(pattern=IMAGE_PATH)], ...] = Field(
         default=(),
-        examples=[["tmp", "/app/storage/framework"]],
-        description="The files and folders of the image that the app may change. The changes are lost at each start.",
+        examples=[["tmp", "storage/framework"]],
+        description="The files and folders of the app, or of its image, that the app may change. Each worker and "
+        "process has its own copy, and loses the changes at its next start.",
     )
     port: int | None = Field(
         default=None,

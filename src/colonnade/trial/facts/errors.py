@@ -96,6 +96,8 @@ def fix_for(app: App, error: str) -> str:
         return f"add the package that has {match[1]} to the app's requirements"
     if line := line_for_error(app, error):
         return line
+    if "unsupported locale setting" in error and not app.image:
+        return spec_line("packages", [*app.packages, "locales-all"])
     if "readonly database" in error:
         return "use PostgreSQL: the app gets its address in DATABASE_URL"
     names = VARIABLE.findall(error)

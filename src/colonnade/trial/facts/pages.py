@@ -128,7 +128,10 @@ def missing_static_file(app: App, path: str, uploads: Collection[str], own_files
     """Returns the fact for a 404. `uploads` are the files that the app has stored, `own_files` those of its folder."""
     text, folder = f"{path} answers 404", dirname(path)
     if app.uploads and (found := _folder_with(path, uploads, top=app.uploads.path)):
-        fix = f'uploads = {{ path = "{found[0]}", url = "{found[1]}" }}, if everybody may read all uploads'
+        fix = (
+            'if the app sends it, name the folder as "${UPLOADS}" in env, which is absolute; '
+            "for a folder that has no private file, see colonnade explain apps.NAME.uploads.public"
+        )
         return Fact("static", found[1], f"{text}, and the file is in the uploads", fix)
     if app.collect and path.startswith(app.static_url):
         return Fact("static", app.static_url, text, f"let collect put the file into {app.static}")
@@ -178,7 +181,10 @@ def workers_with_login(strangers: Sequence[Answer], by_worker: Sequence[Sequence
     """
     gists = [{gist(answer) for answer in answers} for answers in (strangers, *by_worker)]
     if any(len(distinct) != 1 for distinct in gists):
-        return None
+        # A page with a clock differs each time, but strangers may be refused or sent elsewhere.
+        gists = [{(status, location, "") for status, location, _ in distinct} for distinct in gists]
+        if any(len(distinct) != 1 for distinct in gists) or all(distinct == gists[0] for distinct in gists):
+            return None
     return [distinct != gists[0] for distinct in gists[1:]]
 
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import re
 
+from colonnade.components.app.api import WRITABLE
 from colonnade.model.app import App
 
 IN_RELEASE = re.compile(r"/srv/colonnade/[^/]+/releases/[^/]+/app(?:/|$)")
 IN_PACKAGES = re.compile(r"/srv/colonnade/[^/]+/releases/[^/]+/site/")
 IN_UPLOADS = re.compile(r"/srv/colonnade/[^/]+/uploads/files(?=/|$)")
 HOME = re.compile(r"/run/colonnade-home(?=/|$)")
-WRITABLE = "/var/tmp/writable"  # noqa: S108 - where an image's `writable` leads
 
 
 def own_path(app: App, path: str, folder: str) -> str:
@@ -23,6 +23,7 @@ def own_path(app: App, path: str, folder: str) -> str:
     if match := HOME.match(path):
         return "$HOME" + path[match.end() :]
     if not app.image:
+        path = path.removeprefix(f"{WRITABLE}/")
         if match := IN_PACKAGES.match(path):
             return "site-packages/" + path[match.end() :]
         return path[match.end() :] or "." if (match := IN_RELEASE.match(path)) else path

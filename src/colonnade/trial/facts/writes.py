@@ -8,6 +8,7 @@ from posixpath import basename, dirname
 
 from colonnade.model.app import App
 from colonnade.spec.sqlite_files import SUFFIXES
+from colonnade.spec.tables.values import IMAGE_PATH
 from colonnade.trial.facts.calls import DELETES, MAKES_FOLDER, FileCall
 from colonnade.trial.facts.fact import GRACE, Fact, spec_line
 from colonnade.trial.facts.places import is_below, is_upload, own_path
@@ -104,17 +105,29 @@ class Writes:
         if path.endswith(SUFFIXES):
             return Fact("sqlite", path, f"{self._who} cannot write the database file {path}", USE_POSTGRES)
         text = f"{self._who} cannot write {path}: only uploads and /tmp are writable"
+        return Fact("write", place, text, self.advice(path, place))
+
+    def advice(self, path: str, place: str) -> str:
+        """Returns how the app can write a path, whose folder is `place`."""
+        app = self._app
+        writable = spec_line("writable", [*(app.image.writable if app.image else app.writable), place])
+        is_file = "." in basename(place).lstrip(".")
+        kept = [folder.path for folder in (app.uploads, app.disk) if folder]
+        is_taken = any(is_below(folder, place) for folder in (*kept, *app.writable))
+        is_own = not (place.startswith(("/", "site-packages")) or is_file or is_taken)
+        can_be_named = re.fullmatch(IMAGE_PATH, place) and (app.image or is_own)
+        if can_be_named and app.static and (is_below(place, app.static) or is_below(app.static, place)):
+            return f"add {writable}, and remove static and static_url, so that the app serves what it writes there"
         if re.search(r"(^|[/.])logs?($|[/.])", path):
-            return Fact("write", place, text, "let the app log to standard error; colonnade logs shows that")
-        temporary = f"add {spec_line('writable', [*app.image.writable, place])}" if app.image else "move them to /tmp"
-        return Fact("write", place, text, f"{self._use_uploads(place)}; if the files are temporary, {temporary}")
+            otherwise = f". Or add {writable}" if can_be_named and not is_file else ""
+            return f"let the app log to standard error; colonnade logs shows that{otherwise}"
+        temporary = f"add {writable}" if can_be_named else "move them to /tmp"
+        return f"{self._use_uploads(place, can_move=not can_be_named)}; if the files are temporary, {temporary}"
 
     def _use_uploads(self, place: str, *, can_move: bool = False) -> str:
         if self._app.uploads:
             return f"configure the app to write below {self._app.uploads.path}"
-        # Only an image has a folder outside the app's own that can become the uploads.
-        is_foreign = not self._app.image and place.startswith(("/", "site-packages/"))
-        if can_move or is_foreign or "." in basename(place).lstrip("."):
+        if can_move or "." in basename(place).lstrip("."):
             return f"{spec_line('uploads', 'uploads')}, and configure the app to write there"
         return spec_line("uploads", place)
 

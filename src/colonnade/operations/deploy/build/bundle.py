@@ -33,6 +33,7 @@ from colonnade.operations.deploy.build.layer import Layer, layer
 from colonnade.operations.deploy.build.pth_files import site_directory
 from colonnade.operations.deploy.build.pythons import Python, blaming_python, pythons_for
 from colonnade.operations.deploy.build.wheels import DEBIAN_13, Target
+from colonnade.operations.deploy.build.writable import with_writable
 
 KEPT = 30 * 86400
 """Seconds that an unused site (20 to 200 MB) stays in the cache."""
@@ -95,6 +96,8 @@ def build(
     shipped = uploads.linked(app, source)
     versions = tuple(version for built in packages for version in built.versions)
     release = identity(app, shipped, versions, " ".join(built.python for built in packages))
+    if app.collect is None:
+        shipped = with_writable(app, shipped)
     _prune(cache)
     imported = (layer for built in packages for layer in built.layers)
     layers = (layer("app", shipped, own=app.python), *imported, layer("static", static.served(assets)))
@@ -157,7 +160,7 @@ def identity(app: App, source: tuple[Member, ...], installed: tuple[str, ...], p
     """Returns 12 hexadecimal digits that change with any file of the app, any package, Python, or the runtime."""
     # What `collect` makes follows from these and, on the servers, from the same Python and packages.
     collects = (app.collect, app.env) if app.collect else ()
-    parts = (digests(source), app.static, installed, python, collects, app.runtime)
+    parts = (digests(source), app.static, installed, python, collects, app.runtime, *app.writable)
     return hashlib.sha256(json.dumps(parts).encode()).hexdigest()[:12]
 
 

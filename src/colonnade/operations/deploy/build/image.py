@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from time import perf_counter
 
-from colonnade.components.app.api import ROOT, RUNTIME
+from colonnade.components.app.api import ROOT, RUNTIME, WRITABLE
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.container_image import BUSYBOX, ENTER, RUN, SHELL, ContainerImage
@@ -14,7 +14,7 @@ from colonnade.operations.deploy.build import image_files
 from colonnade.operations.deploy.build.archive import Member
 from colonnade.operations.deploy.build.build_or_pull import build_or_pull
 from colonnade.operations.deploy.build.image_checks import check_program, size_warning, warnings
-from colonnade.operations.deploy.build.image_start import INITIAL, WRITABLE, ImageConfig
+from colonnade.operations.deploy.build.image_start import INITIAL, ImageConfig
 from colonnade.operations.deploy.build.image_tree import ImageTree
 from colonnade.operations.deploy.build.layer import Layer, layer
 from colonnade.operations.deploy.build.own_files import is_own

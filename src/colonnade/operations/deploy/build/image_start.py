@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 from typing import Any
 
+from colonnade.components.app.api import WRITABLE
 from colonnade.model.container_image import BUSYBOX, ENTER, SHELL
 from colonnade.model.scripts import shell_lines
 from colonnade.operations.deploy.build.archive import Member
@@ -18,7 +19,7 @@ PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 """Where the image sets none, as docker has it."""
 VARIABLE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 INITIAL = "/.colonnade/writable"
-WRITABLE = "/var/tmp/writable"  # noqa: S108 - each unit has its own /var/tmp
+
 """What the program changes. The release has links to there, and the initial content in INITIAL."""
 
 # For the next deploy to read.
