@@ -84,16 +84,17 @@ def test_the_timeout_is_gunicorns(tmp_path, files, timeout):
     assert initialised(tmp_path, flask("flask") | files).app.get("timeout") == timeout
 
 
-def test_each_step_before_the_web_server_is_taken_or_named(tmp_path):
+def test_each_step_before_the_web_server_is_taken_or_asked(tmp_path):
     procfile = "web: alembic upgrade head; flask translate compile && flask warm; gunicorn app:app"
     result = initialised(tmp_path, flask("flask") | {"alembic.ini": "", "Procfile": procfile})
     assert result.app["collect"] == "flask --app app:app translate compile"
-    assert "the site does not run these steps of web in Procfile: flask warm" in result.notes
+    assert result.risks == {"steps of web": "mismatch"}
+    assert 'migrate = "alembic upgrade head && flask warm"' in result.text
 
 
-def test_a_start_script_whose_steps_are_all_taken_gets_no_note(tmp_path):
+def test_a_start_script_whose_steps_are_all_taken_gets_no_question(tmp_path):
     files = {"Procfile": "web: bash web.sh", "web.sh": "set -e\npython manage.py migrate\ngunicorn wiki.wsgi\n"}
-    assert not [note for note in initialised(tmp_path, django() | files).notes if "steps" in note]
+    assert initialised(tmp_path, django() | files).risks == {}
 
 
 def test_supervisords_commands_lose_the_paths_of_their_server(tmp_path):
@@ -124,8 +125,6 @@ def test_collected_files_in_version_control_are_served_as_they_are(tmp_path, fil
 @pytest.mark.parametrize(
     ("files", "name"),
     [
-        ({"Procfile": "web: gunicorn -k eventlet app:app"}, "eventlet"),
-        ({"Procfile": "web: ./web.sh", "web.sh": "C=${WORKER_CLASS:-gevent}\ngunicorn -k $C app:app"}, "gevent"),
         ({"gunicorn.conf.py": 'worker_class = "gevent"'}, "gevent"),
         ({"app.py": f"from gevent import monkey\nmonkey.patch_all()\n{FLASK}"}, "gevent"),
     ],

@@ -10,7 +10,7 @@ from colonnade.errors import UserError
 from colonnade.spec import load
 from tests.init.projects import FLASK, NODE, compose, django, initialised
 
-DATABASE = {"database": {"pool": "session", "locale": "en-US"}}
+DATABASE = {"limit_requests": True, "watch": 30, "database": {"pool": "session", "locale": "en-US"}}
 
 STAGES = "FROM node:24 AS dev\nFROM dev AS prod\nEXPOSE 3000\nFROM dev AS debug\nEXPOSE 9229\n"
 

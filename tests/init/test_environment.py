@@ -97,7 +97,7 @@ if os.getenv("USE_LDAP"):
     result = initialised(tmp_path / "wiki", {"app.py": FLASK + source})
     assert result.app["env"] == {"WIKI_SECRET_KEY": "${SECRET_KEY}", "LOCKS": "${REDIS_URL}"}
     assert result.app["secrets"] == ["MOLLIE_SECRET_KEY"]
-    assert result.risks == {}
+    assert result.risks == {"LINKS": "failure"}
 
 
 def test_two_files_that_disagree(tmp_path: Path) -> None:

@@ -91,7 +91,7 @@ def test_prose_and_foreign_code_give_no_question(tmp_path):
 
 ARGUMENTS = {
     **{"alias": "reports", "version": "3.10", "packages": ["git"]},
-    **dict.fromkeys(("command", "step", "value"), 'say "hi"'),
+    **dict.fromkeys(("command", "step", "value", "declared", "instead", "steps", "migrate"), 'say "hi"'),
     **{"folder": "files", "url": "/files/", "variable": "COLOUR", "key": "processes.work", "secrets": ["OTHER"]},
     **{"is_folder": True, "problem": "is empty", "rule": "", "risk": Risk.FAILURE, "module": "a.b", "call": "a(b=...)"},
 }

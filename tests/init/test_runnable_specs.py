@@ -60,7 +60,7 @@ def test_a_compose_file_for_development_still_names_the_variables(tmp_path):
     services = {"db": {"image": "mariadb"}, "owner": {"image": "alpine", "command": "chown -R 1 /var/uploads"}}
     result = initialised(tmp_path, compose(web, **services) | flask("flask") | {"db.py": 'URL = "sqlite:///a.db"'})
     assert result.risks.keys() == {"/var/uploads", "sqlite:///a.db", "db"}
-    assert 'name this folder in env.FILES and in [apps.web]: uploads = "uploads"' in result.text
+    assert 'set env.FILES to ${UPLOADS} and in [apps.web]: uploads = "uploads"' in result.text
     assert line_for(result, "sqlite:///a.db") == 'STORE = "${DATABASE_URL}"'
     assert line_for(result, "db") == 'egress = ["3306/tcp"]'
 

@@ -5,13 +5,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path, PurePosixPath
-from posixpath import normpath
 
 from colonnade.init import questions
 from colonnade.init.account import Entry
 from colonnade.init.documents import read_text
 from colonnade.init.found_app import FoundApp
-from colonnade.init.processes import DESTRUCTIVE, MIGRATION, WEB_SERVER
+from colonnade.init.processes import DESTRUCTIVE, MIGRATION
 from colonnade.init.start_scripts import Scripts, without_comments
 
 WRITES_BESIDE_SOURCE = re.compile(
@@ -26,9 +25,6 @@ TIMEOUT = re.compile(r"""(?:--timeout|(?<![\w-])-t)[ =",']+(?:\$\{\w+:-)?(\d+)""
 HEARTBEAT = re.compile(r"(?<![\w-])-k\b|worker.class|threads")
 """With these options, gunicorn's timeout limits a worker's silence and not a request."""
 CONFIGURATIONS = ("gunicorn.conf.py", "gunicorn_config.py", "gunicorn_conf.py")
-STARTS_SERVER = re.compile(rf"{WEB_SERVER.pattern}|waitress|fastapi run|\$\{{?PORT")
-OF_SHELL = re.compile(r"(set|cd|if|then|else|fi|do|done|until|while|sleep)\b")
-MOST_STEPS = 3
 SITE_TIMEOUT, LONGEST_TIMEOUT = 60, 3600
 
 
@@ -65,22 +61,6 @@ def add_compilers(app: FoundApp, scripts: Scripts, done: str) -> None:
 def _flask(app: FoundApp) -> str:
     """Return Flask's command with the app's name: .flaskenv counts only if python-dotenv is installed."""
     return f"flask --app {app.keys['wsgi'].removesuffix('()')}" if "wsgi" in app.keys else "flask"
-
-
-def note_other_steps(app: FoundApp) -> None:
-    """Name the steps before the web server that neither `collect` nor `migrate` has taken."""
-    for place, command in app.web_commands:
-        scripts = [app.scripts[name] for name in map(normpath, command.split()) if name in app.scripts]
-        steps = [step.strip(" \t'\"") for step in re.split(r"&&|[;\n]", "\n".join(scripts) or command)]
-        # The last step is the server, whatever its name.
-        if others := [step for step in [*filter(None, steps)][:-1] if not _is_taken(app, step)]:
-            app.remarks.append(f"the site does not run these steps of {place}: {'; '.join(others[:MOST_STEPS])}")
-
-
-def _is_taken(app: FoundApp, step: str) -> bool:
-    is_collected = ("collectstatic" in step or WRITES_BESIDE_SOURCE.search(step)) and "collect" in app.keys
-    is_migration = MIGRATION.search(step) and "migrate" in app.keys
-    return bool(is_collected or is_migration or STARTS_SERVER.search(step) or OF_SHELL.match(step))
 
 
 def add_prestart(app: FoundApp, root: Path) -> None:

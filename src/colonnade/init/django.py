@@ -29,8 +29,8 @@ MOST = 1000
 """Pages."""
 
 
-def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
-    """Return the Django project nearest to the root.
+def recognise(root: Path, modules: tuple[Module, ...], declared: str | None = None) -> FoundApp | None:
+    """Return the Django project nearest to the root, with the settings module that its deployment has `declared`.
 
     A packaged project has no manage.py, and django-admin does the same.
     """
@@ -42,14 +42,14 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
     # There Python imports from, with or without __init__.py in the packages.
     project_modules = tuple(named_from(folder, module) for module in modules if module.path.is_relative_to(folder))
     entry = _entry(project_modules)
-    stated = settings_module(entry) or settings_module(manage)
+    stated = declared or settings_module(entry) or settings_module(manage)
     settings = stated or (settings_beside(entry, project_modules) if entry and manage else None)
     if entry is None or settings is None:
         return None
     if (sources := source_folder(folder, settings)) != folder and entry.path.is_relative_to(sources):
         project_modules = tuple(named_from(sources, m) for m in modules if m.path.is_relative_to(sources))
         entry = named_from(sources, entry)
-    settings = settings_for_servers(settings, project_modules)
+    settings = declared or settings_for_servers(settings, project_modules)
     app = FoundApp("Django", folder.relative_to(root).as_posix())
     kind = "asgi" if entry.path.stem == "asgi" else "wsgi"
     web = app.account.declare("process", "web", entry.path.relative_to(root).as_posix())
@@ -66,10 +66,24 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
         app.account.declare("setting", "django-configurations", web.source).ask(questions.SETTINGS_CLASS)
     _serve(app, settings, own, project_modules, "python manage.py" if manage else "django-admin")
     review_settings(app, own)
+    _ask_about_workers_settings(app, own, folder, project_modules, {settings_module(entry), settings_module(manage)})
 
     pages, admin = _routes(project_modules, chain)
     health.choose(app, pages, login=admin)
     return app
+
+
+def _ask_about_workers_settings(
+    app: FoundApp, settings: Settings, folder: Path, modules: Iterable[Module], defaults: set[str | None]
+) -> None:
+    """Asks about settings that only Celery's module names: the spec's DJANGO_SETTINGS_MODULE replaces them."""
+    for module in modules:
+        name = settings_module(module)
+        if not name or name in defaults or name.rpartition(".")[2] in DEVELOPERS:
+            continue
+        is_worker = any(name_of(call.func).endswith("Celery") for call in module.calls)
+        if is_worker and Settings(folder, settings_chain(folder, name)).values.keys() - settings.values.keys():
+            app.account.declare("setting", name, settings.path_of(module)).ask(questions.settings_of_worker(name))
 
 
 def installed(root: Path, app: FoundApp) -> tuple[str, ...]:

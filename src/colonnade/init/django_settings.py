@@ -77,13 +77,22 @@ for _database in [database for database in DATABASES.values() if _address(databa
 
 
 def _folder(setting, name):
-    """Return a folder beside this file, as a string if the project's own setting is a string."""
+    """Return a folder beside this file, as a string if the project's own setting is a string. A folder in it stays."""
     path = Path(__file__).parent / name
+    if path.resolve() in Path(str(globals().get(setting))).resolve().parents:
+        return globals()[setting]
     return str(path) if isinstance(globals().get(setting), str) else path
 
 
+def _url(setting, path):
+    """Return the project's own value if a variable has set it, or if it is a whole URL of this site. Else the path."""
+    value = str(globals().get(setting) or "")
+    is_of_site = value.startswith("https://" + os.environ["DOMAIN"] + "/")
+    return value if is_of_site or (len(value) > 1 and value in os.environ.values()) else path
+
+
 # nginx serves what collectstatic writes there.
-STATIC_URL = "{static_url}"
+STATIC_URL = _url("STATIC_URL", "{static_url}")
 STATIC_ROOT = _folder("STATIC_ROOT", "{static}")
 '''
 
@@ -115,7 +124,7 @@ WAGTAIL = """
 # Wagtail's search index needs this app on PostgreSQL.
 INSTALLED_APPS = list(dict.fromkeys([*INSTALLED_APPS, "django.contrib.postgres"]))  # noqa: F405
 # Links in mails begin with it.
-WAGTAILADMIN_BASE_URL = "https://" + os.environ["DOMAIN"]
+WAGTAILADMIN_BASE_URL = _url("WAGTAILADMIN_BASE_URL", "https://" + os.environ["DOMAIN"])
 """
 
 
@@ -139,7 +148,7 @@ def site_settings(settings: str, own: Settings, static: str, uploads: str | None
         text += UPLOADS.format(folder=uploads)
         moved.append("MEDIA_ROOT")
     if url:
-        text += f'MEDIA_URL = "{url}"\n'
+        text += f'MEDIA_URL = _url("MEDIA_URL", "{url}")\n'
         moved.append("MEDIA_URL")
     if copies := [f"{name} = {name_of(value)}\n" for name, value in own.values.items() if name_of(value) in moved]:
         text += "\n# The project's settings copy these values.\n" + "".join(copies)

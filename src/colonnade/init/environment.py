@@ -24,6 +24,7 @@ from colonnade.init.site_values import (
     own_prefixes,
     part_of,
 )
+from colonnade.init.sources import DEVELOPERS
 from colonnade.init.variables import Variable, is_secret
 from colonnade.init.volumes import ask_about_sqlite
 from colonnade.spec.user_text import CURLY_QUOTES
@@ -80,6 +81,23 @@ def add_variables(app: FoundApp, root: Path, variables: Sequence[Variable]) -> N
             open_mail_port(app, variable.name, variable.value or "", variable.source)
 
 
+def set_variables(app: FoundApp, root: Path, values: Mapping[str, str], source: str) -> None:
+    """Adds the variables that a shell sets for a command. They replace the values of other files."""
+    for name in values.keys() - {SETTINGS}:
+        if "${" not in app.env.get(name, ""):
+            app.env.pop(name, None)
+            for entry in app.account.entries:
+                if (entry.kind, entry.name) == ("variable", name) and name not in app.secrets:
+                    entry.leave_out(f"{source} sets it")
+    add_variables(app, root, [Variable(name, source, value) for name, value in values.items()])
+
+
+def ask_about_dyno(app: FoundApp, source: str) -> None:
+    """Asks about the variable by which a project for Heroku tells production from a developer's computer."""
+    entry = app.account.declare("setting", "DYNO", source)
+    entry.ask(questions.DYNO, lambda: app.put(entry, "env.DYNO", "web.1"))
+
+
 def _without_file(app: FoundApp, variable: Variable) -> Variable:
     """Turn NAME_FILE into NAME: by convention it names the file of a secret that NAME can hold as well."""
     if not (variable.name.endswith("_FILE") and (variable.value or "").startswith("/run/secrets/")):
@@ -98,6 +116,9 @@ def open_mail_port(app: FoundApp, name: str, value: str, source: str) -> None:
 
 def _keep_value(app: FoundApp, entry: Entry, variable: Variable) -> None:
     present = app.env[variable.name]
+    is_declared = variable.name == SETTINGS and variable.required and not variable.is_example
+    if is_declared and variable.value and variable.value.rpartition(".")[2] not in DEVELOPERS:
+        app.declared_settings = app.declared_settings or variable.value
     if variable.name == SETTINGS and any(f"from {variable.value} import *" in text for text in app.files.values()):
         entry.leave_out(f"{present} imports that module")
     elif variable.required and variable.value and "${" not in present and not DEBUG.fullmatch(variable.name):
@@ -173,7 +194,7 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
     elif variable.switch and variable.required:
         entry.leave_out(f"it is read only if {variable.switch} is on")
     elif not variable.required and not (variable.is_example and value == app.uploads):
-        entry.leave_out(NOT_SET)
+        _review_default(entry, variable)
     elif variable.is_confidential or (is_secret(name, value) and variable.value != ""):
         app.env.pop(name, None)
         app.secrets.append(name)
@@ -184,7 +205,7 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
         ask_about_sqlite(entry, value)
     elif LOCAL.search(value):
         _leave_open(app, entry, variable)
-    elif re.search(r"(^|_)(ENV|ENVIRONMENT)$", name) and value.lower() in ("development", "dev", "local", "test"):
+    elif _means_development(name, value):
         entry.ask(questions.no_value(name, "production"))
     elif UNGUARDED.fullmatch(f"{name}={value}"):
         entry.ask(questions.unguarded(name, value), lambda: app.put(entry, f"env.{name}", value))
@@ -194,6 +215,26 @@ def _copy(app: FoundApp, entry: Entry, variable: Variable) -> None:
         entry.use(f"env.{name}")
         if _is_doubtful(name, value):
             entry.ask(questions.copied(name))
+
+
+def _means_development(name: str, value: str) -> bool:
+    return bool(re.search(r"(^|_)(ENV|ENVIRONMENT)$", name)) and value.lower() in (
+        "development",
+        "dev",
+        "local",
+        "test",
+    )
+
+
+def _review_default(entry: Entry, variable: Variable) -> None:
+    """Leaves a variable at its default, and asks if that default is for a developer's computer."""
+    name, value = variable.name, "" if variable.is_example or variable.switch else variable.value or ""
+    if value.startswith(("http://", "https://")) and LOCAL.search(value):
+        entry.ask(questions.local_default(name))
+    elif _means_development(name, value):
+        entry.ask(questions.no_value(name, "production"))
+    else:
+        entry.leave_out(NOT_SET)
 
 
 def _is_doubtful(name: str, value: str) -> bool:

@@ -25,6 +25,8 @@ class FoundApp:
     packages: list[str] = field(default_factory=list)
     """Debian's."""
     timeout: int | None = None
+    concurrency: int | None = None
+    long_requests: list[str] = field(default_factory=list)
     image: dict[str, str | int | list[str]] = field(default_factory=dict)
     """Keys of an app that runs in an image; empty for a Python app."""
     build_args: dict[str, str] = field(default_factory=dict)
@@ -36,8 +38,10 @@ class FoundApp:
     """Other folders that the project keeps."""
     stated: dict[str, str] = field(default_factory=dict)
     """The variables of compose's web service, with the project's own values."""
-    web_commands: list[tuple[str, str]] = field(default_factory=list)
-    """What starts a Python app in the project's own deployment: where it is declared, and the command."""
+    web_commands: list[tuple[Entry, str]] = field(default_factory=list)
+    """What starts a Python app in the project's own deployments."""
+    declared_settings: str | None = None
+    """The DJANGO_SETTINGS_MODULE of the first deployment file that has one for production."""
     closed_paths: dict[str, str] = field(default_factory=dict)
     """Paths below that URL which no visitor gets, by the name of their rule in `[access]`."""
     env: dict[str, str] = field(default_factory=dict)
@@ -75,6 +79,20 @@ class FoundApp:
         commands = {key: self.keys[key] for key in COMMAND_KEYS if key in self.keys}
         commands |= {f"processes.{name}": command for name, command in self.processes.items()}
         return commands | {f"jobs.{name}": command for name, command in self.jobs.items()}
+
+    @property
+    def start_key(self) -> str:
+        """Returns the key that starts a Python app."""
+        return next(key for key in ("wsgi", "asgi", "command") if key in self.keys)
+
+    def replace_start(self, entry: Entry, key: str, value: str) -> None:
+        """Starts the app as an entry declares, in place of what the source suggested."""
+        if self.keys.get(key) != value:
+            for suggested in self.account.used_for(self.start_key):
+                if suggested is not entry:
+                    self.account.entries.remove(suggested)
+            del self.keys[self.start_key]
+        self.put(entry, key, value)
 
     def folders(self, root: Path) -> list[Path]:
         """Return the app's folder and those above it, up to `root`, which is the spec's."""

@@ -30,7 +30,9 @@ def read_aptfile(app: FoundApp, root: Path) -> None:
             if not re.fullmatch(PACKAGE, name) or name.endswith(".deb"):
                 entry.ask(questions.other_package(app.packages))
                 continue
-            app.packages = list(dict.fromkeys((*app.packages, name)))
+            # Debian's `locales` generates no locale by itself, and language packs are Ubuntu's.
+            package = "locales-all" if re.fullmatch(r"locales|language-pack-.*", name) else name
+            app.packages = list(dict.fromkeys((*app.packages, package)))
             entry.use("packages")
             if name != word:
                 app.remarks.append(f"{APTFILE} pins {word}, and the site installs Debian's version")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from posixpath import normpath
 from typing import Literal
 
 from colonnade.init import questions
@@ -41,10 +42,8 @@ def add_process(
 ) -> Entry:
     """Account for a process. `runs` says how the project's own deployment runs it."""
     entry = app.account.declare("process", name, source)
-    if not app.image and app.path != "." and source in ("Procfile", "app.json"):
-        # Commands start in the app's folder, and those of a Procfile in the project's.
-        folder = rf"(?:\./)?{re.escape(app.path)}"
-        command = re.sub(rf"^cd {folder}/? *(&&|;) *|(?<![^ ]){folder}/(?=\w)", "", command)
+    if not app.image and source in ("Procfile", "app.json"):
+        command = in_app_folder(app, command)
 
     if not app.image and command.startswith("/"):
         command = command_behind(command, app.scripts) or re.sub(r"^/\S*env[\w.-]*/bin/", "", command)
@@ -75,13 +74,32 @@ def add_process(
         entry.leave_out(f"it runs once. If the site needs it: colonnade exec -- {command}")
     elif not app.image and IMAGE_PATH.search(command):
         entry.ask(not_started(key, ""))
-    elif DESTRUCTIVE.search(words) or TESTS.search(words) or (key != "migrate" and ONE_OFF.search(words)):
+    elif (
+        DESTRUCTIVE.search(words)
+        or TESTS.search(words)
+        or (key != "migrate" and ONE_OFF.search(words))
+        or (key == "migrate" and DESTRUCTIVE.search(_with_scripts(app, command).lower()))
+    ):
         entry.ask(questions.destructive_command(key, command), use)
     elif runs == "unknown" and key.startswith("processes."):
         entry.ask(not_started(key, command))
     else:
         use()
     return entry
+
+
+def in_app_folder(app: FoundApp, command: str) -> str:
+    """Returns a command for the project's folder as a command for the app's folder, where the site starts it."""
+    if app.path == ".":
+        return command
+    folder = rf"(?:\./)?{re.escape(app.path)}"
+    return re.sub(rf"^cd {folder}/? *(&&|;) *|(?<![^ ]){folder}/(?=\w)", "", command)
+
+
+def _with_scripts(app: FoundApp, command: str) -> str:
+    """Returns a command with the text of the scripts that it names."""
+    paths = (normpath(f"{app.path}/{word}") for word in command.split())
+    return "\n".join((command, *(app.scripts[path] for path in paths if path in app.scripts)))
 
 
 def not_started(key: str, command: str) -> questions.Question:
@@ -113,8 +131,7 @@ def add_web_command(app: FoundApp, name: str, command: str, source: str) -> None
     if not app.image and not command:
         entry.use("apps.web")
     elif not app.image:
-        entry.use(next(key for key in ("wsgi", "asgi", "command") if key in app.keys))
-        app.web_commands.append((f"{name} in {source}", command))
+        app.web_commands.append((entry, command))
     elif DESTRUCTIVE.search(command.lower()):
         entry.ask(questions.destructive_command("command", command), lambda: app.put(entry, "command", command))
     elif DEVELOPMENT.search(command) or INTERACTIVE.search(command):
@@ -146,8 +163,11 @@ def _put(app: FoundApp, entry: Entry, key: str, command: str) -> None:
             if _worker(name, other) == _worker(entry.name, command) != "" and entry.source not in sources:
                 entry.leave_out(f"{kind}.{name} looks like the same worker as `{command}`")
                 return
-    if key == "migrate" and not app.account.used_for(key) and MIGRATION.search(command):
-        app.keys.pop(key, None)
+    if key == "migrate" and all(used.source == "the source" for used in app.account.used_for(key)):
+        suggested = app.keys.pop(key, None)
+        if suggested and not MIGRATION.search(_with_scripts(app, command)):
+            app.remarks.append(f"`{command}` shows no migration, so migrate runs `{suggested}` first")
+            command = f"{suggested} && {command}"
     app.put(entry, key, command)
 
 

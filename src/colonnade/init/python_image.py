@@ -41,7 +41,7 @@ INSTALL = {
 }
 """By the file that names the packages. The first file that exists decides."""
 SERVERS = {
-    "wsgi": ("gunicorn", f"{GUNICORN} --threads 4"),
+    "wsgi": ("gunicorn", GUNICORN + " --threads {threads}"),
     "asgi": ("uvicorn", "uvicorn {} --host 0.0.0.0 --port $PORT --forwarded-allow-ips '*'"),
 }
 PLACEHOLDERS = (
@@ -77,6 +77,8 @@ def image_need(app: FoundApp, root: Path, python: str) -> ImageNeed | None:
     if compiled:
         name, source = next(iter(compiled.items()))
         return ImageNeed(f"{name} needs a compiler", source, libraries)
+    if compiler := next((name for name in app.packages if name in ("build-essential", "gcc", "g++")), None):
+        return ImageNeed(f"the project compiles packages with {compiler}", "Aptfile")
     if python not in CHOICES:
         return ImageNeed(f"Python {python} is older than {CHOICES[0]}", app.account.used_for("python")[0].source)
     return None
@@ -105,7 +107,7 @@ def move_into_image(app: FoundApp, root: Path, python: str, need: ImageNeed) -> 
         entry_point = app.keys[kind]
         is_factory = kind == "asgi" and entry_point.endswith("()")
         target = f"{entry_point.removesuffix('()')} --factory" if is_factory else shlex.quote(entry_point)
-        app.keys["command"] = SERVERS[kind][1].format(target)
+        app.keys["command"] = SERVERS[kind][1].format(target, threads=app.concurrency or 4)
     add_dockerfile(app, root, lines, need.source)
 
 

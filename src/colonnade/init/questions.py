@@ -22,8 +22,10 @@ class Risk(IntEnum):
     DATA_LOSS = 1
     DESTRUCTIVE = 2
     EXPOSURE = 3
-    FAILURE = 4
-    REVIEW = 5
+    MISMATCH = 4
+    """The site would run something else than the project declares, and nothing would fail."""
+    FAILURE = 5
+    REVIEW = 6
 
     @property
     def label(self) -> str:
@@ -59,7 +61,7 @@ def lost_files(folder: str) -> Question:
 
 
 def lost_files_of_variable(variable: str, folder: str) -> Question:
-    text = f"files in {{name}} are lost. Can the app do without them? If not, name this folder in env.{variable} and"
+    text = f"files in {{name}} are lost. Can the app do without them? If not, set env.{variable} to ${{UPLOADS}} and"
     return _for_key(Risk.DATA_LOSS, text, "uploads", folder)
 
 
@@ -69,7 +71,7 @@ def files_beside_uploads(variable: str, folder: str) -> Question:
 
 
 def files_beside_public_uploads(variable: str) -> Question:
-    text = "files in {name} are lost. Can the app do without them? If not, move them below uploads without url, as"
+    text = "files in {name} are lost. Can the app do without them? If not, set uploads.public, and a folder beside it"
     return _for_key(Risk.DATA_LOSS, text, f"env.{variable}", "FOLDER")
 
 
@@ -143,6 +145,50 @@ SETTINGS_CLASS = Question(
     "{name} overwrites the site's SECRET_KEY and DEBUG. Does your class read them from variables? If not, add to it",
     'SECRET_KEY, DEBUG = os.environ["SECRET_KEY"], False',
 )
+
+
+def other_start(declared: str, instead: str) -> Question:
+    text = f"{{name}} runs {_short(declared)}, and the site {_short(instead)}. Is that the same? If not, replace it"
+    return _for_key(Risk.MISMATCH, text, "command", "COMMAND")
+
+
+def steps_once(steps: str, migrate: str) -> Question:
+    text = f"workers do not run the {{name}}: {_short(steps)}. Run that once at each deploy? Then set"
+    return _for_key(Risk.MISMATCH, text, "migrate", migrate)
+
+
+def steps_not_run(steps: str) -> Question:
+    text = f"the site lacks the {{name}}: {_short(steps)}. Can the app do without? If not, use env, processes or"
+    return _for_key(Risk.MISMATCH, text, "migrate", "COMMAND")
+
+
+def settings_of_worker(module: str) -> Question:
+    text = "Celery runs without {name}. Can it do without? If not, add below the import in colonnade_settings.py"
+    return Question(Risk.MISMATCH, text, f"from {module} import *")
+
+
+PROFILE_NOT_RUN = _for_key(
+    Risk.MISMATCH,
+    "the site does not run {name}. Can the app do without it? If not, set its variables",
+    "env.NAME",
+    "VALUE",
+)
+DYNO = _for_key(
+    Risk.MISMATCH,
+    "the app may run as in development without {name}. Should it run as on Heroku? Then set",
+    "env.DYNO",
+    "web.1",
+)
+
+
+def local_default(variable: str) -> Question:
+    text = "links may lead to localhost, the default of {name}. Is it the site's own address? Then set"
+    return _for_key(Risk.FAILURE, text, f"env.{variable}", "https://${DOMAIN}")
+
+
+def further_database(variable: str, url: str) -> Question:
+    text = "the site lacks the database {name}. Can it be a schema? Then add it to database.schemas, and set"
+    return _for_key(Risk.FAILURE, text, f"env.{variable}", url)
 
 
 def unreadable(problem: str) -> Question:
@@ -237,7 +283,10 @@ SETTINGS_IGNORED = Question(
     'os.environ.setdefault("DJANGO_SETTINGS_MODULE", "colonnade_settings")',
 )
 MIGRATIONS = _for_key(
-    Risk.FAILURE, "no command runs the {name}. Does the app create its tables itself? If not, set", "migrate", "COMMAND"
+    Risk.FAILURE,
+    "no command runs the {name}, and workers must not migrate at once. Are they in use? Then set",
+    "migrate",
+    "COMMAND",
 )
 MIGRATES_AT_START = _for_key(
     Risk.FAILURE, "each worker runs the {name}. Can that step run once instead? Then move it", "migrate", "COMMAND"

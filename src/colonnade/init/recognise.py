@@ -6,16 +6,20 @@ import json
 import re
 from collections.abc import Sequence
 from pathlib import Path, PurePosixPath
+from typing import NamedTuple
 
 from colonnade.errors import UserError
 from colonnade.init import compose, django, dockerfile, health, heroku_files, node_image, questions, web_app
 from colonnade.init.account import Kind
-from colonnade.init.build_steps import add_compilers, add_prestart, add_timeout, note_other_steps
+from colonnade.init.build_steps import add_compilers, add_prestart, add_timeout
+from colonnade.init.command_variables import PROFILE, keep_site_variables, profile_variables, source_profile
 from colonnade.init.compose_file import read_compose
 from colonnade.init.databases import add_database
+from colonnade.init.declared_start import Start, declared_start, import_folder
+from colonnade.init.declared_web import run_as_declared
 from colonnade.init.deployment_files import COMPOSE, FOR_DEVELOPERS, deployment_files, list_unread, read_files
 from colonnade.init.documents import read_text
-from colonnade.init.environment import add_variables
+from colonnade.init.environment import add_variables, ask_about_dyno, set_variables
 from colonnade.init.example_variables import read_examples
 from colonnade.init.expected_extensions import add_expected_extensions
 from colonnade.init.exposure import ask_about_exposure
@@ -33,9 +37,11 @@ from colonnade.init.python_needs import (
     note_unparsed,
 )
 from colonnade.init.python_version import add_python
+from colonnade.init.request_limits import add_request_limits
 from colonnade.init.services import add_queue
+from colonnade.init.settings_modules import SETTINGS, settings_chain
 from colonnade.init.site_values import database_url
-from colonnade.init.sources import DEVELOPERS, named_from, read_modules
+from colonnade.init.sources import DEVELOPERS, Module, named_from, read_modules
 from colonnade.init.spec_text import app_table
 from colonnade.init.stacks import add_conventions
 from colonnade.init.start_scripts import deployment_scripts
@@ -60,6 +66,7 @@ def recognise(root: Path) -> FoundApp | None:
         list_unread(app, files)
         texts = read_project(root, list(map(str, files)))
         add_database(app, texts, read_manifests(app, root))
+        add_request_limits(app, read_manifests(app, root))
         name_variables(app)
         add_expected_extensions(app, texts)
         ask_about_exposure(app, texts)
@@ -99,13 +106,46 @@ def _compose_name(root: Path, files: Sequence[PurePosixPath]) -> str | None:
     return next(preferred, default or next(iter(others), None))
 
 
-def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
-    parsed = read_modules(root)
-    modules = tuple(module for module in parsed if module.path.stem not in DEVELOPERS)
-    if app := django.recognise(root, modules):
+class _Reading(NamedTuple):
+    """A Python app after its source and its deployment files are read."""
+
+    app: FoundApp
+    modules: tuple[Module, ...]
+    variables: Sequence[Variable]
+    start: Start | None
+
+
+def _read_declared(root: Path, files: Sequence[PurePosixPath], modules: tuple[Module, ...]) -> _Reading | None:
+    """Reads a Python app, and again if it declares other settings or another module than its source suggests."""
+    reading = _read(root, files, modules)
+    if reading is None:
+        return None
+    app, start = reading.app, reading.start
+    if app.framework == "Django":
+        of_shell = (profile_variables(root) or {}) | (start.variables if start else {})
+        settings = of_shell.get(SETTINGS) or app.declared_settings or ""
+        is_other = settings not in (django.project_settings(app), app.env[SETTINGS])
+        if is_other and re.fullmatch(r"\w[\w.]{0,200}", settings) and settings_chain(root / app.path, settings):
+            return _read(root, files, modules, settings=settings)
+    elif start and (folder := import_folder(app, root, start)):
+        if folder != app.path:
+            modules = tuple(named_from(root / folder, m) for m in modules if m.path.is_relative_to(root / folder))
+        if folder != app.path or not app.keys[app.start_key].startswith(f"{start.module}:"):
+            return _read(root, files, modules, module=start.module) or reading
+    return reading
+
+
+def _read(
+    root: Path,
+    files: Sequence[PurePosixPath],
+    modules: tuple[Module, ...],
+    settings: str | None = None,
+    module: str = "",
+) -> _Reading | None:
+    if app := django.recognise(root, modules, settings):
         modules = tuple(named_from(root / app.path, m) for m in modules if m.path.is_relative_to(root / app.path))
         add_workers(app, modules, django.installed(root, app))
-    elif app := web_app.recognise(root, modules):
+    elif app := web_app.recognise(root, modules, module) or web_app.of_procfile(root, modules):
         add_workers(app, modules)
     else:
         return None
@@ -121,11 +161,22 @@ def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
             compose.read_services(app, root, read_compose(root, root / name), name)
         except UserError as error:
             app.account.declare("file", name, name).ask(questions.unreadable(error.problem))
+    return _Reading(app, modules, app_variables, declared_start(app, root))
+
+
+def _python_app(root: Path, files: Sequence[PurePosixPath]) -> FoundApp | None:
+    parsed = read_modules(root)
+    reading = _read_declared(root, files, tuple(module for module in parsed if module.path.stem not in DEVELOPERS))
+    if reading is None:
+        return None
+    app, modules, app_variables, start = reading
     add_variables(app, root, app_variables)
+    if "DYNO" not in app.env and (module := next((m for m in modules if "DYNO" in m.texts), None)):
+        ask_about_dyno(app, module.path.relative_to(root).as_posix())
     read_examples(app, root, {text for module in modules for text in module.texts})
     add_needs(app, root)
     _add_steps(app, root)
-    serve_with_greenlets(app, root)
+    _add_start(app, root, start)
     python = add_python(app, root)
     ask_about_migrations(app, root)
     note_unparsed(app, root, parsed)
@@ -157,7 +208,18 @@ def _add_steps(app: FoundApp, root: Path) -> None:
     add_compilers(app, app.scripts, hook)
     add_prestart(app, root)
     add_timeout(app, root, app.scripts)
-    note_other_steps(app)
+
+
+def _add_start(app: FoundApp, root: Path, start: Start | None) -> None:
+    """Starts the app and its commands as the project declares."""
+    profile = profile_variables(root)
+    set_variables(app, root, profile or {}, PROFILE)
+    if start:
+        run_as_declared(app, root, start, needs_shell=profile is None)
+    serve_with_greenlets(app, root)
+    keep_site_variables(app)
+    if profile is None:
+        source_profile(app, root)
 
 
 def _in_own_image(

@@ -31,6 +31,9 @@ TABLES = {
 DEFAULTS = {
     "secret_key_length": "# of SECRET_KEY; a change logs visitors out",
     "restart_after_failover": "# processes restart gracefully when a failover has cut their connections",
+    "limit_requests": "# overload gets a quick 503, a slow page leaves room for the others, queries end after timeout",
+    "watch": "# seconds; a release that fails visitors more often than the old release goes back",
+    "concurrency": "# requests of a worker at once, each with its own connection to the database",
     "database.pool": '# as a plain PostgreSQL; "transaction" serves more workers, without session locks, LISTEN or SET',
     "database.locale": "# sorts text as hosted databases do; only a new database gets it",
 }
@@ -58,6 +61,10 @@ def app_table(app: FoundApp) -> dict[str, Any]:
     optional = {
         "packages": list(app.packages),
         "timeout": app.timeout,
+        "limit_requests": True,
+        "watch": 30,
+        "concurrency": app.concurrency,
+        "long_requests": list(app.long_requests),
         "uploads": app.uploads and {"path": app.uploads, **url},
         "secrets": list(app.secrets),
         # The default stays 32, because another length is another key for the apps that run.

@@ -15,6 +15,7 @@ from colonnade.init.dockerfile import (
 from colonnade.init.documents import read_text
 from colonnade.init.found_app import FoundApp
 from colonnade.init.processes import add_process
+from colonnade.init.rails_databases import add_further_databases
 from colonnade.init.services import add_extension, add_pooler_setting, add_session_feature
 from colonnade.init.volumes import add_writable, ask_about_sqlite, keep_folder
 
@@ -125,6 +126,7 @@ def _add_rails(project: _Project, gems: list[str]) -> None:
     pattern = r"""adapter:\s*(?:<%.*?(?:,|\|\|)\s*["'])?(\w+)"""
     adapters = re.findall(pattern, databases.partition("production:")[2]) or re.findall(pattern, databases)
     project.add_database(adapters, "config/database.yml")
+    add_further_databases(app, databases, project.source("config/database.yml"), bool(project.text("db/structure.sql")))
     for gem in (gem for gem in gems if gem in ("good_job", "que", "with_advisory_lock")):
         add_session_feature(app, gem, project.source(file))
     if all(re.search(rf"{name}:\s*false", databases) for name in ("advisory_locks", "prepared_statements")):

@@ -44,11 +44,26 @@ def _commands(path: Path) -> str:
 
 def command_behind(path: str, scripts: Scripts) -> str | None:
     """Return the only command of a script that a Dockerfile copies to `path`; None if it has several."""
-    copy = re.compile(rf"(?m)^COPY +(?:--\S+ +)*(\S+) +{re.escape(path)} *$")
-    origins = (normpath(origin) for text in scripts.values() for origin in copy.findall(text))
-    script = next((scripts[origin] for origin in origins if origin in scripts), "")
+    script = _copied_to(path, scripts) or ""
     lines = [line for line in map(str.strip, script.splitlines()) if line and not line.startswith("set ")]
     return " ".join(lines[0].removeprefix("exec ").split()) if len(lines) == 1 else None
+
+
+def _copied_to(path: str, scripts: Scripts) -> str | None:
+    copy = re.compile(rf"(?m)^COPY +(?:--\S+ +)*(\S+) +{re.escape(path)} *$")
+    origins = (normpath(origin) for text in scripts.values() for origin in copy.findall(text))
+    return next((scripts[origin] for origin in origins if origin in scripts), None)
+
+
+def find_script(path: str, folders: Sequence[Path], scripts: Scripts) -> str | None:
+    """Returns the text of the project's shell script at a path, which may be its path in an image."""
+    if copied := _copied_to(path, scripts):
+        return copied
+    parts = PurePosixPath(path.lstrip("/")).parts
+    cuts = range(len(parts) if path.startswith("/") else 1)
+    files = (folder.joinpath(*parts[cut:]) for cut in cuts for folder in folders)
+    file = next(filter(_is_script, files), None)
+    return read_text(file) if file and file.suffix != ".py" and ".." not in parts else None
 
 
 def script_of(command: str, folders: Sequence[Path]) -> str:

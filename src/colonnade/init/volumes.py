@@ -82,7 +82,8 @@ def _ask_about_lost(app: FoundApp, entry: Entry) -> None:
     elif app.uploads_url or any(asked.name == "MEDIA_URL" for asked in app.account.questions):
         entry.ask(questions.files_beside_public_uploads(variable or "NAME"))
     else:
-        entry.ask(questions.files_beside_uploads(variable or "NAME", f"{app.uploads}/{folder.name}"))
+        absolute = app.uploads if app.uploads.startswith("/") else "${UPLOADS}"
+        entry.ask(questions.files_beside_uploads(variable or "NAME", f"{absolute}/{folder.name}"))
 
 
 def name_variables(app: FoundApp) -> None:

@@ -25,6 +25,7 @@ EXAMPLES = ("demo", "example", "sample", "playground")
 DESTROYS = re.compile(r"(^|[._])(drop|empty|reset|truncate|wipe|seed)_(all|db|database|tables?|data)$")
 NAMES = ("app", "application", "api", "server")
 CALLER = "colonnade_app"
+OTHERS = "there are other applications, which may be meant"
 API_PAGES = {"FastAPI": "/docs", "Litestar": "/schema"}
 """Pages that the frameworks add."""
 
@@ -58,12 +59,13 @@ class Entry:
         )
 
 
-def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
-    """Return the most likely application of the project."""
+def recognise(root: Path, modules: tuple[Module, ...], declared: str = "") -> FoundApp | None:
+    """Return the application of the module `declared`, or else the most likely application of the project."""
     modules = tuple(module for module in modules if not module.configures_alembic)
     subclasses = subclasses_in(modules)
     factories = {e.name: e for e in sorted(_factories(modules, subclasses), key=lambda entry: not entry.parameters)}
     entries = sorted((*_variables(modules, factories, subclasses), *factories.values()), key=lambda entry: entry.rank)
+    entries.sort(key=lambda entry: entry.module.name != declared)
     if not entries:
         return None
     entry = _with_routes(entries[0], modules)
@@ -86,7 +88,20 @@ def recognise(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
         app.remarks.append(f"{name} starts a server when imported: write `if __name__ == '__main__':` above run_app")
     others = sorted({f"{other.module.name}:{other.name}" for other in entries[1:] if other.call is not entry.call})
     if others:
-        app.remarks.append(f"there are other applications, which may be meant: {', '.join(others[:3])}")
+        app.remarks.append(f"{OTHERS}: {', '.join(others[:3])}")
+    return app
+
+
+def of_procfile(root: Path, modules: tuple[Module, ...]) -> FoundApp | None:
+    """Return an app of any other framework, if a Procfile starts it and no Dockerfile builds it."""
+    line = re.search(
+        r"(?m)^web:[ \t]*(.*\b(?:python3?|gunicorn|uvicorn|waitress-serve)\b.*)", read_text(root / "Procfile")
+    )
+    if not (line and modules) or (root / "Dockerfile").exists():
+        return None
+    app = FoundApp("Python", ".", {"command": line[1].strip()})
+    _uploads(app, modules)
+    health.choose(app, health.routes(modules), None)
     return app
 
 

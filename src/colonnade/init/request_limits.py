@@ -1,0 +1,23 @@
+"""The keys beside `limit_requests` that a project's packages call for."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+
+from colonnade.init.found_app import FoundApp
+
+LONG_POLLS = {r"(?i)socket[.-]?io(?!-client)": "/socket.io/", r"\bmessage_bus\b": "/message-bus/"}
+DJANGO_REQUESTS = 10
+"""Under ASGI, Django opens a connection to the database for each request."""
+
+
+def add_request_limits(app: FoundApp, manifests: Mapping[str, str]) -> None:
+    for source, text in manifests.items():
+        for package, path in LONG_POLLS.items():
+            if re.search(package, text) and path not in app.long_requests:
+                app.long_requests.append(path)
+                app.account.declare("setting", f"long polls at {path}", source).use("long_requests")
+    is_asgi = "asgi" in app.keys or "asgi" in app.keys.get("command", "")
+    if app.framework == "Django" and is_asgi and app.database["pool"] == "session":
+        app.concurrency = DJANGO_REQUESTS
