@@ -128,10 +128,10 @@ async def serve(settings: Settings) -> None:
     web = server(application(settings, hub), hub, ssl_certfile=tls["certificate"], ssl_keyfile=tls["key"])
     with open_socket(settings.data["address"], settings.data["port"]) as opened:
         refresh_forever = keep_refreshing(hub, settings.outline, lambda: observe(settings, history))
-        work = [asyncio.create_task(coroutine) for coroutine in (history.keep(), refresh_forever)]
-        try:
+        # An error in the background ends the program: systemd starts it again, and no page shows a frozen state.
+        async with asyncio.TaskGroup() as tasks:
+            work = [tasks.create_task(coroutine) for coroutine in (history.keep(), refresh_forever)]
             await web.serve(sockets=[opened])
-        finally:
             for task in work:
                 task.cancel()
 

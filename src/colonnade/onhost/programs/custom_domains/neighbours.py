@@ -8,11 +8,12 @@ from __future__ import annotations
 import json
 import socket
 import ssl
-import threading
 from collections.abc import Callable
 from contextlib import suppress
 from socketserver import BaseRequestHandler, ThreadingTCPServer
 from typing import Any
+
+from colonnade.onhost.lib.threads import start_essential_thread
 
 NEIGHBOUR_TIMEOUT = 3
 # Bytes. The chains of all names take a quarter of that.
@@ -40,7 +41,7 @@ def serve_neighbours(address: str, port: int, bundle: str, answer: Callable[[Any
             super().server_bind()
 
     server = Server((address, port), Handler)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
+    start_essential_thread(server.serve_forever)
     return server
 
 
