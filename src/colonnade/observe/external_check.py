@@ -5,12 +5,14 @@ from __future__ import annotations
 import asyncio
 import ssl
 from collections.abc import Mapping
+from dataclasses import replace
 from time import perf_counter
 
 from colonnade.model.probe import ProbeFacts, Reading, Status
 from colonnade.model.site import Site
 from colonnade.observe.https import NO_HEADERS, get
 from colonnade.observe.routes import unrouted_addresses
+from colonnade.observe.staging_roots import SOURCE, staging_roots, uses_staging
 
 # A page that takes longer is as good as none.
 TIMEOUT = 5.0
@@ -32,7 +34,14 @@ async def check_from_outside(site: Site, ca_cert: str, headers: Mapping[str, str
     context = ssl.create_default_context(cadata=ca_cert)
     unrouted = unrouted_addresses(site)
     checks = [check_address(a, host, path, context, headers) for a in site.addresses if a not in unrouted]
-    return (*await asyncio.gather(*checks), *(Reading("outside", a, Status.UNKNOWN, NO_ROUTE) for a in unrouted))
+    readings = [_with_cause(site, reading) for reading in await asyncio.gather(*checks)]
+    return (*readings, *(Reading("outside", a, Status.UNKNOWN, NO_ROUTE) for a in unrouted))
+
+
+def _with_cause(site: Site, reading: Reading) -> Reading:
+    if reading.text == UNKNOWN_CA and uses_staging(site) and not staging_roots():
+        return replace(reading, text=f"{UNKNOWN_CA}: this computer cannot fetch the roots from {SOURCE}")
+    return reading
 
 
 async def check_address(

@@ -9,6 +9,7 @@ import certifi
 from colonnade.components.public_certificates.api import CertificateOptions
 from colonnade.model.site import Site
 from colonnade.model.vault import Vault
+from colonnade.observe.staging_roots import staging_roots, uses_staging
 
 
 def visitor_cas(site: Site, vault: Vault) -> str:
@@ -17,4 +18,5 @@ def visitor_cas(site: Site, vault: Vault) -> str:
     if options.ca:
         return f"{vault.ca_certs}{options.ca}"
     public = options.directory or options.files
-    return vault.ca_certs + (Path(certifi.where()).read_text() if public else "")
+    staging = staging_roots() if uses_staging(site) else ""
+    return vault.ca_certs + (Path(certifi.where()).read_text() if public else "") + staging
