@@ -86,7 +86,7 @@ AREAS = {
         "lab/bare " + _in("lab", "cloud_images interrupted install app_packages"),
         "onhost/steps/packages apply/preflight remote onhost/steps/connect onhost/steps/listen onhost/steps/preflight "
         "onhost/steps/units "
-        "onhost/steps/waiting */app_packages.py",
+        "onhost/steps/waiting */app_packages.py onhost/steps/access_lease apply/access_changes apply/confirm_access",
     ),
     "buckets": Area(
         _in("lab/backups", "total_loss") + _in("lab", "uploads_in_bucket going_live"),
@@ -218,7 +218,8 @@ AREAS = {
         "onhost/programs/patroni/failover.py",
     ),
     "networks": Area(
-        _in("daemons", "haproxy_watch") + _in("lab", "networks mover"), "components/keepalived spec/checks/networks"
+        _in("daemons", "haproxy_watch") + _in("lab", "networks mover"),
+        "components/keepalived spec/checks/networks operations/try_mover onhost/lib/threads",
     ),
     "limits": Area(
         _in("lab", "small_server"),

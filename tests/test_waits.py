@@ -38,6 +38,7 @@ WITHOUT_DEADLINE = {
     "databases/watch_queries.py:watch": DAEMON,
     "keepalived/keep-connections.sh": "serves connections for as long as they are open",
     "keepalived/mover.py:main": DAEMON,
+    "keepalived/mover.py:watch_access": DAEMON,
     "keepalived/watch_haproxy.py:main": DAEMON,
     "keepalived/watch_latency.py:main": DAEMON,
     "nftables/name_servers.py:main": DAEMON,

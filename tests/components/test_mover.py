@@ -13,6 +13,7 @@ from functools import cache
 from pathlib import Path
 from threading import Thread
 from time import monotonic, sleep
+from types import SimpleNamespace
 
 import pytest
 
@@ -21,9 +22,11 @@ from colonnade.components.keepalived.options import MoverOptions
 from colonnade.components.keepalived.probes import read_state
 from colonnade.lab.provider_api import Cloud, server
 from colonnade.model.probe import Output, Status
-from colonnade.onhost.programs.keepalived import claim, claim_aws, mover
+from colonnade.onhost.programs.keepalived import claim, claim_aws, mover, proven_moves
 from colonnade.onhost.programs.keepalived.claim_aws import interface
 from colonnade.onhost.programs.keepalived.mover import HERE, MOVING, NO, SILENT, YES, YIELDED, State, after
+from colonnade.onhost.programs.keepalived.mover_settings import ONLY_READ, READABLE
+from colonnade.operations.try_mover import route_of
 from tests.sites import design_of, example, install_program, with_options
 
 pytestmark = pytest.mark.slow
@@ -50,7 +53,7 @@ def cloud() -> Iterator[tuple[Cloud, str]]:
         http.shutdown()
 
 
-Claim = Callable[[], tuple[int, str]]
+Claim = Callable[..., tuple[int, str]]
 
 
 @cache
@@ -67,8 +70,8 @@ def claim_program(folder: Path, provider: str, url: str, patience: float = 50) -
     (folder / "settings.json").write_text(json.dumps({**settings, "has_public": True, "addresses": {VIP: []}}))
     (folder / "token").write_text("secret")
 
-    def run() -> tuple[int, str]:
-        command = [program, VIP]
+    def run(*options: str) -> tuple[int, str]:
+        command = [program, VIP, *options]
         environment = {**os.environ, "CREDENTIALS_DIRECTORY": str(folder)}
         done = subprocess.run(command, env=environment, text=True, capture_output=True, timeout=60)
         return done.returncode, (done.stdout or done.stderr).strip()
@@ -121,7 +124,7 @@ def test_the_provider_is_asked_every_ten_seconds_and_sooner_after_a_failure() ->
         state = after(state, "timed out", 100)
         assert state.due == 100 + pause
     assert after(state, HERE, 100) == State(110, confirmed=True, text=HERE)
-    assert after(State(confirmed=True), MOVING, 100) == State(101, confirmed=True, text=MOVING)
+    assert after(State(confirmed=True), MOVING, 100) == State(101, confirmed=True, text=MOVING, has_asked=True)
 
 
 @pytest.mark.parametrize(
@@ -215,7 +218,67 @@ def test_the_providers_own_clients_take_the_double_for_the_provider(tmp_path: Pa
 def test_only_the_addresses_that_a_balancer_holds_have_a_metric(tmp_path, monkeypatch):
     monkeypatch.setattr(mover, "STATE", f"{tmp_path}/state")
     monkeypatch.setattr(mover, "path_of", lambda name: f"{tmp_path}/{name}")
-    mover.report(texts := {"a": HERE, "b": "timed out", "c": ""})
+    mover.report(texts := {"a": HERE, "b": "timed out", "c": ""}, {})
     assert json.loads((tmp_path / "state").read_text()) == texts
     samples = (tmp_path / "mover").read_text().splitlines()[2:]
     assert samples == [f'{mover.METRIC}{{address="a"}} 1', f'{mover.METRIC}{{address="b"}} 0']
+
+
+@each_provider
+def test_a_waiting_balancer_only_reads(tmp_path, provider):
+    with cloud() as (double, url):
+        double.targets[VIP], double.read_only = 1, 2
+        claim = claim_program(tmp_path, provider, url)
+        assert claim(ONLY_READ) == (0, READABLE)
+        assert claim() == (1, "127.0.0.1 answers 403: refused")
+        double.answer = 401
+        assert claim(ONLY_READ) == (1, "127.0.0.1 answers 401: refused")
+
+
+def test_a_waiting_balancer_reports_a_lasting_lack_of_access(tmp_path, monkeypatch):
+    monkeypatch.setattr(mover, "STATE", f"{tmp_path}/state")
+    monkeypatch.setattr(mover, "path_of", lambda name: f"{tmp_path}/{name}")
+    outcomes, obstacles, seen = iter(["401", READABLE, "401", "401", "401", READABLE]), {VIP: ""}, []
+
+    def look(seconds):
+        mover.report({VIP: ""}, obstacles)
+        status = read_state(Output(0, f"active\n{(tmp_path / 'state').read_text()}"))
+        seen.append((*status[:2], (tmp_path / "mover").read_text().split()[-1]))
+
+    monkeypatch.setattr(mover, "claim", lambda address, option: next(outcomes))
+    monkeypatch.setattr(mover, "time", SimpleNamespace(sleep=look))
+    with pytest.raises(StopIteration):
+        mover.watch_access(obstacles)
+    healthy = (Status.OK, "", "1")
+    assert seen == [*[healthy] * 4, (Status.DEGRADED, f"{VIP}: could not take it over: 401", "0"), healthy]
+
+
+def test_a_move_proves_only_the_token_that_made_it(tmp_path, monkeypatch):
+    monkeypatch.setattr(proven_moves, "PROVEN", str(tmp_path))
+    proven_moves.record_move(VIP, "old")
+    proven_moves.forget_other_moves("old")
+    assert (tmp_path / VIP).exists()
+    proven_moves.forget_other_moves("new")
+    assert not (tmp_path / VIP).exists()
+
+
+def test_each_balancer_gets_each_address_from_another():
+    assert route_of({"a": 1, "b": 0, "c": 0}) == ["b", "c", "a"]
+    assert route_of({"a": 1, "b": 1}) == ["a", "b", "a"]
+
+
+def test_the_mover_listens_before_its_address_is_there(monkeypatch):
+    def stop(server, size):
+        raise EOFError(server.getsockname()[0])
+
+    monkeypatch.setattr(mover.socket, "socket", type("Silent", (socket.socket,), {"recvfrom": stop}))
+    with pytest.raises(EOFError, match=VIP):
+        mover.answer_others(VIP, 0)
+
+
+def test_a_program_ends_with_its_essential_thread():
+    program = (
+        "import signal, colonnade.onhost.lib.threads as t; t.start_essential_thread(lambda: 1 / 0); signal.pause()"
+    )
+    done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=120)
+    assert done.returncode == 1 and "ZeroDivisionError" in done.stderr

@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 
 from colonnade.components.shared.timeouts import PAUSE
+from colonnade.model.site import Role
 from tests.lab.conftest import standing
 from tests.lab.machines import lost, on, stop_for
 from tests.lab.moved_addresses import asked_throughout, pause_server
@@ -49,6 +50,28 @@ def target(site: LabSite) -> str:
     """The balancer to which the provider sends the address."""
     (number,) = provider(site)["targets"].values()
     return ("lb1", "lb2")[number - 1]
+
+
+def mover_line(site: LabSite) -> dict[str, Any]:
+    lines = json.loads(site.run("check", "--live", "-e", "lab", "-o", "json", check=False).stdout)["live"]
+    return next(line for line in lines if line["name"] == "mover")
+
+
+def test_going_live_moves_the_address_to_each_balancer_and_back_from_one_that_may_only_read(moved: LabSite) -> None:
+    holders, targets = moved.await_verdict()["holders"], provider(moved)["targets"]
+    assert "drain --test-mover" in mover_line(moved)["hint"]
+    provider(moved, read_only=1 if 2 in targets.values() else 2)
+    try:
+        refused = moved.run("drain", "--test-mover", "--yes", "-e", "lab", check=False)
+    finally:
+        provider(moved, read_only=None)
+    assert refused.returncode == 1 and "answers 403" in refused.stderr, refused.stderr
+    assert (moved.await_verdict()["holders"], provider(moved)["targets"]) == (holders, targets)
+    before = moves(moved)
+    moved.run("drain", "--test-mover", "--yes", "-e", "lab")
+    assert moves(moved) - before == len(moved.session.site.with_role(Role.LB))
+    assert moved.await_verdict()["holders"] == holders
+    assert mover_line(moved)["ok"]
 
 
 def test_a_pause_of_the_balancer_or_of_its_daemons_moves_no_address(moved: LabSite) -> None:

@@ -3,7 +3,7 @@
 
 Standard library only: it runs on a lab machine. The answers have the form of the providers' descriptions, and the
 providers' own clients work with it. POST /lab sets how long a move takes (`delay`), and what all requests get instead
-of an answer (`answer`: a status, or 0 for silence).
+of an answer (`answer`: a status, or 0 for silence). `read_only` is a server whose requests for a move get 403.
 """
 
 from __future__ import annotations
@@ -43,6 +43,7 @@ class Cloud:
     """Public addresses that AWS has taken away: a private address has one at most."""
     delay: float = 0.0
     answer: int | None = None
+    read_only: int | None = None
     targets: dict[str, int] = field(default_factory=dict)
     moving: set[str] = field(default_factory=set)
     calls: list[str] = field(default_factory=list)
@@ -166,12 +167,16 @@ def server(cloud: Cloud, listen: tuple[str, int]) -> ThreadingHTTPServer:
             if path == "/lab":
                 settings = json.loads(body or "{}")
                 cloud.delay, cloud.answer = settings.get("delay", cloud.delay), settings.get("answer", cloud.answer)
+                cloud.read_only = settings.get("read_only", cloud.read_only)
                 return self.reply(200, {"targets": cloud.targets, "calls": cloud.calls})
             if "metadata" in path or "/latest/" in path:
                 return self.reply(200, metadata(cloud, path, self.client_address[0]))
             cloud.calls.append(f"{self.command} {path}")
             if cloud.answer is not None:
                 return self.refuse(cloud.answer)
+            is_move = "/actions" in path or "AssociateAddress" in body
+            if is_move and cloud.read_only and cloud.read_only == cloud.number(self.client_address[0]):
+                return self.refuse(403)
             if path == "/":
                 return self.reply(200, aws(cloud, parse_qs(body)))
             api = digitalocean if path.startswith("/v2/") else hetzner

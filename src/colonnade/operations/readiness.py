@@ -25,6 +25,7 @@ from colonnade.operations.backup.listing import read_backups
 from colonnade.operations.session import Session
 from colonnade.operations.site_state import SiteState, read_site_state, require_all
 from colonnade.operations.try_alerts import is_tested
+from colonnade.operations.try_mover import Moves, has_moves
 from colonnade.remote.fleet import Fleet
 from colonnade.spec.checks.networks import ONE_RESERVED_IP
 from colonnade.spec.loading import EVERYBODY
@@ -52,7 +53,8 @@ async def read_readiness(session: Session) -> list[Item]:
             _item("alerts", _alerts(site, fleet)),
             _item("doctor", _doctor(session, fleet)),
         )
-    return [_applied(state), *measured, _sheet(site, facts), _key(session), _ssh(site), _redundancy(session)]
+        mover = [await _item("mover", _mover(session, fleet))] if has_moves(site) else []
+    return [_applied(state), *measured, _sheet(site, facts), _key(session), _ssh(site), _redundancy(session), *mover]
 
 
 async def _of_standby(session: Session, state: SiteState) -> list[Item]:
@@ -141,6 +143,11 @@ async def _doctor(session: Session, fleet: Fleet) -> tuple[str, str]:
         return "; ".join(errors), "colonnade doctor"
     warnings = f"; `colonnade doctor` has {len(findings)} warnings" if findings else ""
     return f"found nothing that breaks within 14 days{warnings}", ""
+
+
+async def _mover(session: Session, fleet: Fleet) -> tuple[str, str]:
+    await Moves(session.layout(), fleet, session.log).require_proven()
+    return "the provider has moved the address to each load balancer", ""
 
 
 def _sheet(site: Site, facts: Iterable[ProbeFacts]) -> Item:

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from colonnade.components.keepalived.options import MoverOptions
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity, recent
-from colonnade.onhost.programs.keepalived.mover import METRIC
+from colonnade.onhost.programs.keepalived.mover import ACCESS_METRIC, METRIC
 
 
 def alerts(layout: Layout) -> Iterable[Rule]:
@@ -45,6 +45,15 @@ def alerts(layout: Layout) -> Iterable[Rule]:
             "the provider does not send {{ $labels.address }} to the balancer that holds it",
             "Visitors who use it reach nothing. `colonnade status` says what the provider answers.",
             for_="1m",
+        )
+        yield AlertRule(
+            "AddressCannotMove",
+            f"min by (address, server) ({ACCESS_METRIC}) == 0",
+            Severity.WARNING,
+            "balancer",
+            "{{ $labels.server }} could not take {{ $labels.address }} over",
+            "It cannot look the address up at the provider. `colonnade status` says what the provider answers.",
+            for_="10m",
         )
     yield AlertRule(
         "AddressMoved",

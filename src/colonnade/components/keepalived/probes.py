@@ -27,7 +27,7 @@ def read_addresses(addresses: frozenset[str], output: Output) -> Result:
 
 
 def read_state(output: Output) -> Result:
-    """Of the addresses that this balancer holds: whether the provider sends their packets here."""
+    """Whether the provider sends here the addresses that this balancer holds, and lets it look up the others."""
     active, _, state = output.text.partition("\n")
     if active != "active":
         return Status.DOWN, "the mover does not run", NO_FACTS

@@ -1,4 +1,4 @@
-"""claim ADDRESS: asks Hetzner or DigitalOcean to send the address's packets to this server.
+"""claim ADDRESS [--only-read]: asks Hetzner or DigitalOcean to send the address's packets to this server.
 
 Prints `here` if they come here already, and `moving` once the provider has accepted the request.
 """
@@ -16,7 +16,7 @@ from ipaddress import ip_address, ip_network
 from typing import Any
 
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
-from colonnade.onhost.programs.keepalived.mover_settings import HERE, MOVING, Settings
+from colonnade.onhost.programs.keepalived.mover_settings import HERE, MOVING, ONLY_READ, READABLE, Settings
 
 SECONDS = 3
 # Hetzner: another action on the address has not ended.
@@ -28,7 +28,7 @@ def main() -> None:
     with open(os.path.join(os.environ["CREDENTIALS_DIRECTORY"], "token")) as file:
         provider = PROVIDERS[settings["provider"]](settings["api"], settings["metadata"], file.read().strip())
     try:
-        print(provider.claim(sys.argv[1]))
+        print(provider.claim(sys.argv[1], only_read=ONLY_READ in sys.argv))
     except urllib.error.HTTPError as error:
         sys.exit(f"{urllib.parse.urlsplit(error.url).hostname} answers {error.code}: {reason(error)}")
     except (OSError, LookupError, ValueError) as error:
@@ -40,8 +40,8 @@ class Provider(ABC):
         self.api, self.metadata, self.token = api, metadata, token
 
     @abstractmethod
-    def claim(self, address: str) -> str:
-        """Asks for the address, and returns HERE or MOVING."""
+    def claim(self, address: str, *, only_read: bool) -> str:
+        """Asks for the address, and returns HERE or MOVING. With `only_read`, looks it up and returns READABLE."""
 
     def call(self, method: str, path: str, body: Any = None) -> Any:
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"}
@@ -59,9 +59,11 @@ class Provider(ABC):
 class Hetzner(Provider):
     """https://docs.hetzner.cloud/reference/cloud#floating-ips"""
 
-    def claim(self, address: str) -> str:
+    def claim(self, address: str, *, only_read: bool) -> str:
         server = self.own_id("/hetzner/v1/metadata/instance-id")
         floating = self.floating_ip(address)
+        if only_read:
+            return READABLE
         if floating["server"] == server:
             return HERE
         try:
@@ -86,9 +88,11 @@ class Hetzner(Provider):
 class DigitalOcean(Provider):
     """https://docs.digitalocean.com/reference/api/reference/reserved-ips/"""
 
-    def claim(self, address: str) -> str:
+    def claim(self, address: str, *, only_read: bool) -> str:
         droplet = self.own_id("/metadata/v1/id")
         reserved = self.call("GET", f"/v2/reserved_ips/{address}")["reserved_ip"]
+        if only_read:
+            return READABLE
         if (reserved["droplet"] or {}).get("id") == droplet:
             return HERE
         # While it moves, nothing else may be asked of it.

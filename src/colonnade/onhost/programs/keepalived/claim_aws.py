@@ -1,4 +1,4 @@
-"""claim ADDRESS: asks AWS to send the packets of an elastic IP to this instance.
+"""claim ADDRESS [--only-read]: asks AWS to send the packets of an elastic IP to this instance.
 
 Prints `here` if they come here already, and `moving` once AWS has accepted the request. The rights are those of the
 instance's role.
@@ -15,12 +15,13 @@ import urllib.error
 import urllib.parse
 import urllib.request
 from collections.abc import Mapping
+from http import HTTPStatus
 from typing import Any, Protocol
 from xml.etree import ElementTree
 
 from colonnade.onhost.lib.aws import Access, Request, sign
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
-from colonnade.onhost.programs.keepalived.mover_settings import HERE, MOVING, Settings
+from colonnade.onhost.programs.keepalived.mover_settings import HERE, MOVING, ONLY_READ, READABLE, Settings
 
 SECONDS = 3
 VERSION = "2016-11-15"
@@ -30,23 +31,26 @@ FORM = "application/x-www-form-urlencoded"
 def main() -> None:
     settings: Settings = read_settings(beside_launcher("settings.json"))
     try:
-        print(claim(sys.argv[1], settings))
+        print(claim(sys.argv[1], settings, only_read=ONLY_READ in sys.argv))
     except urllib.error.HTTPError as error:
         sys.exit(f"{urllib.parse.urlsplit(error.url).hostname} answers {error.code}: {reason(error)}")
     except (OSError, LookupError, ValueError, ElementTree.ParseError) as error:
         sys.exit(f"aws: {getattr(error, 'reason', error)}")
 
 
-def claim(address: str, settings: Settings) -> str:
+def claim(address: str, settings: Settings, *, only_read: bool) -> str:
     instance = Metadata(settings["metadata"])
     number = list(settings["addresses"]).index(address)
     card, private = interface(instance, settings["listen"], number, settings["has_public"])
-    ensure_address(private, settings["listen"])
+    if not only_read:
+        ensure_address(private, settings["listen"])
     region = instance.get("placement/region")
     api = settings["api"] or f"https://ec2.{region}.amazonaws.com"
-    role = instance.get("iam/security-credentials/").splitlines()[0]
+    role = role_of(instance)
     credentials = json.loads(instance.get(f"iam/security-credentials/{role}"))
     elastic = call(api, region, credentials, {"Action": "DescribeAddresses", "PublicIp.1": address})
+    if only_read:
+        return READABLE
     if (elastic.get("networkInterfaceId"), elastic.get("privateIpAddress")) == (card, private):
         return HERE
     target = {"NetworkInterfaceId": card, "PrivateIpAddress": private, "AllowReassociation": "true"}
@@ -71,6 +75,15 @@ class Metadata:
         request = urllib.request.Request(f"{self.url}/latest/meta-data/{path}", headers=self.headers)
         with urllib.request.urlopen(request, timeout=SECONDS) as answer:
             return str(answer.read().decode())
+
+
+def role_of(instance: Instance) -> str:
+    try:
+        return instance.get("iam/security-credentials/").splitlines()[0]
+    except urllib.error.HTTPError as error:
+        if error.code != HTTPStatus.NOT_FOUND:
+            raise
+        raise ValueError("this instance has no instance profile") from error
 
 
 def interface(instance: Instance, primary: str, number: int, has_public: bool) -> tuple[str, str]:

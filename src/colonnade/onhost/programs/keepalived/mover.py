@@ -1,7 +1,8 @@
 """Makes the provider agree with keepalived: it sends what is for a virtual address to the balancer that holds it.
 
 keepalived decides who that is. This balancer asks for the addresses that it holds, and every ten seconds whether they
-are still here: after a split of the network, or a change by hand, they may be elsewhere.
+are still here: after a split of the network, or a change by hand, they may be elsewhere. Once a minute it looks up
+the other addresses, so that a lack of access shows before the failure in which it counts.
 """
 
 from __future__ import annotations
@@ -10,14 +11,16 @@ import json
 import socket
 import subprocess
 import sys
-import threading
 import time
+from contextlib import suppress
 from dataclasses import dataclass
 
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.metrics import Sample, path_of, write_metrics
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
-from colonnade.onhost.programs.keepalived.mover_settings import HERE, MOVING, Neighbour, Settings
+from colonnade.onhost.lib.threads import start_essential_thread
+from colonnade.onhost.programs.keepalived.mover_settings import HERE, MOVING, ONLY_READ, READABLE, Neighbour, Settings
+from colonnade.onhost.programs.keepalived.proven_moves import access_digest, forget_other_moves, record_move
 
 YIELDED = "yielded"
 # Seconds until the next question, by what became of the last one. Providers allow one or more in a second.
@@ -29,7 +32,15 @@ YES, NO, SILENT = "yes", "no", "silent"
 ANSWER_SECONDS = 0.3
 STATE = "/run/colonnade-mover/state.json"
 METRIC = "colonnade_address_sent_here"
-HELP = {METRIC: "Whether the provider sends the address to this balancer, which holds it."}
+ACCESS_METRIC = "colonnade_address_readable"
+HELP = {
+    METRIC: "Whether the provider sends the address to this balancer, which holds it.",
+    ACCESS_METRIC: "Whether this balancer, which waits for the address, can look it up at the provider.",
+}
+LOOK_UP_SECONDS, LOOK_UP_AGAIN_SECONDS = 60.0, 10.0
+# So many look-ups in a row must fail: an API has its bad moments.
+FAILED_LOOK_UPS = 3
+IP_FREEBIND = 15
 
 
 @dataclass(frozen=True)
@@ -41,14 +52,17 @@ class State:
     """The provider has sent its packets here."""
     failures: int = 0
     text: str = ""
+    has_asked: bool = False
+    """The provider has accepted a request to move it here."""
 
 
 def after(state: State, outcome: str, now: float) -> State:
     """Returns the state after a question to the provider. `outcome` is a key of PAUSES, or an error."""
     if outcome in PAUSES:
-        return State(now + PAUSES[outcome], state.confirmed or outcome == HERE, text=outcome)
+        has_asked = outcome == MOVING
+        return State(now + PAUSES[outcome], state.confirmed or outcome == HERE, 0, outcome, has_asked)
     pause = min(2.0**state.failures, LONGEST_RETRY)
-    return State(now + pause, state.confirmed, state.failures + 1, outcome)
+    return State(now + pause, state.confirmed, state.failures + 1, outcome, state.has_asked)
 
 
 def has_to_yield(answer: str, serves: bool, confirmed: bool) -> bool:
@@ -62,7 +76,11 @@ def has_to_yield(answer: str, serves: bool, confirmed: bool) -> bool:
 
 def main() -> None:
     settings: Settings = read_settings(beside_launcher("settings.json"))
-    threading.Thread(target=answer_others, args=(settings["listen"], settings["port"]), daemon=True).start()
+    digest, obstacles = access_digest(settings), dict.fromkeys(settings["addresses"], "")
+    forget_other_moves(digest)
+    start_essential_thread(lambda: answer_others(settings["listen"], settings["port"]))
+    # In a thread, so that a slow look-up delays no takeover.
+    start_essential_thread(lambda: watch_access(obstacles))
     states = {address: State() for address in settings["addresses"]}
     written = None
     while True:
@@ -72,12 +90,27 @@ def main() -> None:
             elif states[address].due <= time.monotonic():
                 outcome = YIELDED if yields(address, others, settings["port"], states[address]) else claim(address)
                 log(address, states[address].text, outcome)
+                if outcome == HERE and states[address].has_asked:
+                    record_move(address, digest)
                 states[address] = after(states[address], outcome, time.monotonic())
         texts = {address: state.text for address, state in states.items()}
-        if texts != written:
-            report(texts)
-            written = texts
+        if (texts, obstacles) != written:
+            written = (texts, dict(obstacles))
+            report(*written)
         time.sleep(0.2)
+
+
+def watch_access(obstacles: dict[str, str]) -> None:
+    """Keeps in `obstacles` why this balancer could not take each address, or nothing."""
+    failures = dict.fromkeys(obstacles, 0)
+    while True:
+        for address in failures:
+            outcome = READABLE if holds(address) else claim(address, ONLY_READ)
+            failures[address] = 0 if outcome == READABLE else failures[address] + 1
+            obstacle = f"could not take it over: {outcome}" if failures[address] >= FAILED_LOOK_UPS else ""
+            log(address, obstacles[address] or READABLE, obstacle or READABLE)
+            obstacles[address] = obstacle
+        time.sleep(LOOK_UP_AGAIN_SECONDS if any(failures.values()) else LOOK_UP_SECONDS)
 
 
 def holds(address: str) -> bool:
@@ -127,15 +160,19 @@ def is_open(address: str, port: int) -> bool:
 
 def answer_others(listen: str, port: int) -> None:
     with socket.socket(family(listen), socket.SOCK_DGRAM) as server:
+        # At boot the address may come later.
+        server.setsockopt(socket.IPPROTO_IP, IP_FREEBIND, 1)
         server.bind((listen, port))
         while True:
             question, sender = server.recvfrom(64)
-            server.sendto((YES if holds(question.decode(errors="replace")) else NO).encode(), sender)
+            # The firewall or a missing route may refuse an answer.
+            with suppress(OSError):
+                server.sendto((YES if holds(question.decode(errors="replace")) else NO).encode(), sender)
 
 
-def claim(address: str) -> str:
-    """Runs the program `claim`. Returns HERE, MOVING, or what went wrong."""
-    command = [beside_launcher("claim"), address]
+def claim(address: str, *options: str) -> str:
+    """Runs the program `claim`. Returns HERE, MOVING, READABLE, or what went wrong."""
+    command = [beside_launcher("claim"), address, *options]
     try:
         done = subprocess.run(command, capture_output=True, text=True, timeout=CLAIM_SECONDS)
     except subprocess.TimeoutExpired:
@@ -148,8 +185,10 @@ def log(address: str, before: str, outcome: str) -> None:
         print(f"{address}: {outcome}", file=sys.stderr, flush=True)
 
 
-def report(texts: dict[str, str]) -> None:
+def report(texts: dict[str, str], obstacles: dict[str, str]) -> None:
     """Writes what became of each address, for `status` and the monitors. Addresses of other balancers have no text."""
-    write_atomically(STATE, json.dumps(texts), durable=False)
+    waiting = {address: obstacle for address, obstacle in obstacles.items() if not texts[address]}
+    write_atomically(STATE, json.dumps(texts | waiting), durable=False)
     held = (Sample(METRIC, text in (HERE, YIELDED), {"address": address}) for address, text in texts.items() if text)
-    write_metrics(path_of("mover"), held, HELP)
+    readable = (Sample(ACCESS_METRIC, not obstacle, {"address": address}) for address, obstacle in waiting.items())
+    write_metrics(path_of("mover"), (*held, *readable), HELP)

@@ -5,6 +5,8 @@ from __future__ import annotations
 from typing import TypedDict
 
 HERE, MOVING = "here", "moving"
+ONLY_READ, READABLE = "--only-read", "readable"
+"""The option with which `claim` moves nothing, and what it then prints."""
 
 
 class Neighbour(TypedDict):
