@@ -8,6 +8,7 @@ from functools import lru_cache
 from colonnade.components.keepalived.api import MARK as MOVED_MARK
 from colonnade.components.keepalived.api import MovedConnections, moved_connections
 from colonnade.components.nftables.app_rules import MARK, METADATA, applications, opened_metadata
+from colonnade.components.nftables.nat import UNIT as NAT_UNIT
 from colonnade.components.nftables.nat import Nat, nat_of
 from colonnade.components.nftables.nat import listeners as nat_listeners
 from colonnade.components.nftables.nat import resources as nat_resources
@@ -137,6 +138,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     yield unit_probe("nftables", "nftables.service")
+    if nat_of(layout.site, server):
+        yield unit_probe("nftables", NAT_UNIT)
 
 
 COMPONENT = Component(
