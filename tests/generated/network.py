@@ -64,8 +64,9 @@ class Network:
         self.listeners = {
             (name, host, port): line for name in lines for line, host, port, listens in self.addresses[name] if listens
         }
-        # No file names the port of SSH.
-        self.listeners |= {(name, ANY, 22): Line("/etc/hosts", "", None) for name in lines}
+        # No file names sshd's address.
+        ssh = Line("/etc/hosts", "", None)
+        self.listeners |= {(name, ANY, port): ssh for name in lines for port in site.access.open_ports}
 
     def problem(self, source: str, line: Line, host: str, port: int) -> str | None:
         """Return why a connection by this line of a server's file fails."""
