@@ -241,6 +241,15 @@ def test_an_interrupted_verification_removes_its_copy_and_raises_no_alert(server
     assert "colonnade_backup_verified 1" in server.run(f"cat {VERIFICATION}").stdout
 
 
+def test_a_copy_has_the_table_that_was_being_dropped_at_its_moment_and_takes_no_write(server):
+    server.write(1)
+    moment = server.ask("BEGIN; DROP TABLE rows; SELECT clock_timestamp(); COMMIT")
+    server.archive()
+    beside(server, datetime.fromisoformat(moment))
+    assert server.ask("SET lock_timeout = '5s'; TABLE rows", COPY_SOCKETS) == "1"
+    assert "read-only transaction" in server.ask("DELETE FROM rows", COPY_SOCKETS, check=False)
+
+
 def test_a_copy_reaches_no_other_database(server):
     """The running database stands for any other."""
     server.start("listen_addresses = '*'", *TLS)

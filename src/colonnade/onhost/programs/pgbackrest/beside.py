@@ -10,11 +10,11 @@ import sys
 from colonnade.onhost.lib.own_files import launcher
 from colonnade.onhost.programs.pgbackrest.commands import call, log
 from colonnade.onhost.programs.pgbackrest.replay import begin_program
-from colonnade.onhost.programs.pgbackrest.sandbox import PAUSED, Copy
+from colonnade.onhost.programs.pgbackrest.sandbox import Copy
 
-MOMENT = (
-    "SELECT coalesce(pg_last_xact_replay_timestamp()::text, 'before ' || checkpoint_time) FROM pg_control_checkpoint()"
-)
+MOMENT = "SELECT coalesce(pg_last_xact_replay_timestamp()::text, 'before ' || '{checkpoint}'::timestamptz)"
+# TimescaleDB's jobs would go on deleting old rows.
+READ_ONLY = {"default_transaction_read_only": "on", "autovacuum": "off", "timescaledb.max_background_workers": 0}
 
 
 def main(*words: str) -> None:
@@ -25,11 +25,13 @@ def main(*words: str) -> None:
             # Nobody must read a copy that has not reached its moment.
             with copy.removed_after_failure():
                 copy.remove()
-                copy.restore(*options, "--target-action=pause")
-                copy.replay_until(PAUSED)
+                # A paused copy would keep the locks of the transactions that were open at the moment.
+                copy.restore(*options, "--target-action=promote")
+                checkpoint = copy.control("Time of latest checkpoint")
+                copy.replay(**READ_ONLY)
                 # Nobody needs it for longer, and it takes room.
                 call("systemd-run", "--quiet", f"--unit={copy.unit}-end", "--on-active=1d", launcher(), "stop")
-                log(copy.ask(MOMENT))
+                log(copy.ask(MOMENT.format(checkpoint=checkpoint)))
         case ["stop"]:
             copy.remove()
         case _:

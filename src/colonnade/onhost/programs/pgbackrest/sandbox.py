@@ -96,11 +96,11 @@ class Copy(Replay):
         choice = self.choose_newest()
         backup = (f"--repo={choice.repository}", f"--set={choice.label}", f"--target-timeline={choice.timeline}")
         self.restore(*backup, "--type=default")
-        self.replay_until(PROMOTED, **parameters)
+        self.replay(**parameters)
         self.require_replayed(choice.last_segment)
 
-    def replay_until(self, goal: str, **parameters: object) -> None:
-        """Starts PostgreSQL with these parameters, and returns when it is PAUSED or PROMOTED, as `goal` says."""
+    def replay(self, **parameters: object) -> None:
+        """Starts PostgreSQL with these parameters, and returns when it is promoted."""
         wal_unit = f"{self.unit}-wal"
         call(*AS_POSTGRES, "mkfifo", "-m", "600", f"{self.spool}/request", f"{self.spool}/answer")
         call(*self._in_unit(wal_unit), beside_launcher("fetch-wal"), "serve", self.folder, self.spool)
@@ -109,12 +109,12 @@ class Copy(Replay):
         while True:
             postmaster = self._start(*server_options(**limits, **parameters))
             has_stopped = self.await_replay(postmaster, lambda: self.state() in (PAUSED, PROMOTED))
-            # PostgreSQL pauses or ends at a record that raises a limit. That pause looks like the pause at the target.
+            # PostgreSQL pauses or ends at a record that raises a limit.
             if (raised := self._raised(limits)) == limits:
                 break
             limits = raised
             call("systemctl", "stop", self.unit, check=False, stderr=DEVNULL)
-        if not has_stopped or self.state() != goal:
+        if not has_stopped or self.state() != PROMOTED:
             journal = ("journalctl", "-u", self.unit, "-u", wal_unit, "-o", "cat", "-n", "12", "--no-pager")
             sys.exit(output(*journal, check=False))
         call("systemctl", "stop", wal_unit)
