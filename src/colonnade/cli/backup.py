@@ -8,13 +8,15 @@ from typing import Annotated
 import typer
 
 from colonnade.cli.common.given_options import with_given_options
-from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
+from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption, YesOption
 from colonnade.cli.common.session import log, open_session, print_json
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.errors import UserError
 from colonnade.operations.backup import backup as operation
 from colonnade.operations.backup.recovery_sheet import confirm_sheet, recovery_sheet
 from colonnade.operations.restore.moments import describe_moment
+from colonnade.operations.restore.new_archive import begin_new_archive
+from colonnade.operations.visit import connect_and_visit
 
 app = typer.Typer(help="List, make and verify backups of the database.", no_args_is_help=True)
 VERSION = 1
@@ -52,12 +54,22 @@ def now(
     full: Annotated[
         bool, typer.Option("--full", help="copy all, not only what has changed since the last full backup")
     ] = False,
+    new_archive: Annotated[
+        bool, typer.Option("--new-archive", help="after a reset to a disk snapshot: restart with a new archive first")
+    ] = False,
+    yes: YesOption = False,
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
 ) -> None:
     """Back the database up on each server that keeps backups. Fails if it finds a corrupt page."""
     session = open_session(file, environment)
+    if new_archive:
+        asyncio.run(begin_new_archive(session, yes=yes))
     asyncio.run(operation.back_up(session, full=full))
+    if new_archive:
+        if partner := session.site.partner:
+            log(f"warning: {partner.name} still follows the former archive: run stand-by {partner.option}")
+        print(with_given_options(str(asyncio.run(connect_and_visit(session)))))
     if session.site.option(BackupOptions).bucket:
         log("to print what else a restore needs: colonnade backup sheet")
     else:

@@ -74,6 +74,16 @@ async def primary_by_files(postgres: Postgres, fleet: Fleet, within: float = 0) 
     return names[0]
 
 
+async def last_primary(postgres: Postgres, fleet: Fleet) -> str | None:
+    """Returns the server that has a primary's data, whether PostgreSQL runs or not. None unless there is just one."""
+    data = postgres.data
+    is_replica = " || ".join(f"[ -e {data}/{name} ]" for name in ("standby.signal", "backup_label"))
+    question = f"[ ! -e {data}/global/pg_control ] || {is_replica} || echo primary"
+    answers = await fleet.require(question, "does not say whether it was the primary")
+    names = [name for name, answer in answers.items() if answer]
+    return names[0] if len(names) == 1 else None
+
+
 def database_fleet(site: Site, fleet: Fleet, lost: tuple[str, ...] = ()) -> Fleet:
     """Raises UserError unless all of them answer: one that returns later would bring its newer data back."""
     names = [server.name for server in site.with_role(Role.DB) if server.name not in lost]

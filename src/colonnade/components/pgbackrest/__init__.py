@@ -48,7 +48,7 @@ COPY_SOCKETS = "/run/colonnade-beside"
 """Of the database of an earlier moment, beside the running one."""
 REHEARSAL_SOCKETS, REHEARSAL_PORT = "/run/colonnade-rehearsal", 5433
 """Of the copy on which a migration is tried."""
-PROGRAMS = ("archive", "beside", "choose-backup", "keep", "rehearsal", "restore", "verify")
+PROGRAMS = ("archive", "beside", "choose-backup", "keep", "new-archive", "rehearsal", "restore", "verify")
 INFO = f"{AS_POSTGRES} pgbackrest --config={BACKUP_CONFIG} --stanza={STANZA} --output=json info"
 
 

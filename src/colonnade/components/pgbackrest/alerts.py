@@ -81,6 +81,16 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         # Longer than between two runs of `watch`.
         for_="10m",
     )
+    fails = "increase(pg_stat_archiver_failed_count[5m]) > 0 and increase(pg_stat_archiver_archived_count[5m]) == 0"
+    yield AlertRule(
+        "ArchiveRefusesWal",
+        f"max({metric('other_history')} == 1 or {fails} unless on () max({metric('storage_up')}) == 0)",
+        CRITICAL,
+        "database",
+        "the archive refuses the primary's WAL",
+        "New commits cannot be restored, and no backup succeeds. Was a server reset to a snapshot of its disk?",
+        for_="10m",
+    )
     found = f"time() - {metric('gap_timestamp_seconds')}"
     gap = f"{found} < 3600"
     if not has_bucket:

@@ -1,10 +1,11 @@
-"""Whether the backups have been proven lately: one is restored as a test each week."""
+"""Whether new commits are archived, and whether a backup has been restored as a test lately."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
 from colonnade.components.pgbackrest.options import backup_servers
+from colonnade.components.pgbackrest.probes import archive_problem, read_metrics
 from colonnade.model.diagnostic import DAY, Answer, Diagnostic, Problem
 from colonnade.model.layout import Layout
 from colonnade.model.site import Server
@@ -24,6 +25,14 @@ def read_verification(answer: Answer) -> Iterable[Problem]:
         yield Problem(text, "colonnade backup verify")
 
 
+def read_archive(answer: Answer) -> Iterable[Problem]:
+    if problem := archive_problem(answer.text):
+        reason, hint = problem
+        yield Problem(f"new commits cannot be restored: {reason}", hint, days=0)
+
+
 def diagnostics(layout: Layout, server: Server) -> Iterable[Diagnostic]:
+    if backup_servers(layout.site):
+        yield Diagnostic("pgbackrest", "the archive", read_archive, read_metrics(layout))
     if server in backup_servers(layout.site)[:1]:
         yield Diagnostic("pgbackrest", "tests of backups", read_verification, promql=VERIFIED)

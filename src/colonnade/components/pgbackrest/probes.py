@@ -6,17 +6,29 @@ from collections.abc import Iterable
 
 from colonnade.components.pgbackrest.configuration import SHEET_KEPT, STATE
 from colonnade.components.pgbackrest.options import BackupOptions, backup_servers
+from colonnade.components.shared.postgres.psql import psql
 from colonnade.model.layout import Layout
 from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
+from colonnade.model.scripts import shell_script
 from colonnade.model.site import Server
 from colonnade.onhost.lib.metrics import path_of
-from colonnade.onhost.programs.pgbackrest.keeper import DUE
+from colonnade.onhost.programs.pgbackrest.keeper import DUE, NEW_ARCHIVE, OTHER_HISTORY
 
 WATCH, VERIFICATION = path_of("backups"), path_of("backup_verification")
 END = "end"
 PREFIX = "colonnade_backup_"
 NUMBERS = ("oldest", "newest", "verification", "recovery_seconds")
 NOTES = {"failed": "the last backup failed", "gap": "WAL is missing since the last good backup"}
+# By the metric that shows it: why new commits cannot be restored, and what to try.
+NOT_ARCHIVED = {
+    "other_history": (OTHER_HISTORY, NEW_ARCHIVE),
+    "archiver_fails": ("archiving keeps failing", "colonnade logs -u patroni --grep archive"),
+}
+
+
+def archive_problem(metrics: str) -> tuple[str, str] | None:
+    """Returns the first entry of NOT_ARCHIVED that the output of `read_metrics` shows."""
+    return next((problem for name, problem in NOT_ARCHIVED.items() if f"\n{PREFIX}{name} 1\n" in f"\n{metrics}"), None)
 
 
 def read_backups(output: Output) -> Result:
@@ -28,7 +40,8 @@ def read_backups(output: Output) -> Result:
     due_at = metrics.pop("due_at", None)
     numbers = {name: int(metrics[name]) for name in NUMBERS if name in metrics}
     facts = ProbeFacts(
-        oldest=numbers.get("oldest"),
+        # `status` says from it that every second since then can be restored.
+        oldest=None if metrics.get("other_history") == "1" else numbers.get("oldest"),
         newest=numbers.get("newest"),
         bucket_empty_at=int(due_at) if due_at and "oldest" not in numbers else None,
         verification=numbers.get("verification"),
@@ -39,6 +52,8 @@ def read_backups(output: Output) -> Result:
     )
     if metrics.get("storage_up") == "0":
         return Status.DEGRADED, "the storage of the backups does not answer", facts
+    if problem := archive_problem(output.text):
+        return Status.DEGRADED, ": ".join(problem), facts
     if facts.verified is False:
         return Status.DEGRADED, "the newest backup could not be restored", facts
     if "storage_up" in metrics and facts.oldest is None:
@@ -47,12 +62,24 @@ def read_backups(output: Output) -> Result:
     return Status.OK, ", ".join(text for name, text in NOTES.items() if metrics.get(name) == "1"), facts
 
 
-def probes(layout: Layout, server: Server) -> Iterable[Probe]:
-    commands = [f"cat {WATCH} {VERIFICATION} 2>/dev/null"]
+def read_metrics(layout: Layout) -> str:
+    """Returns a command that prints the timers' metrics, and in the same form what it sees by itself."""
+    archiver = shell_script(
+        "components/pgbackrest",
+        "archiver-fails",
+        DATA=layout.postgres.data,
+        PSQL=f"timeout 2 {psql('postgres')}",
+        LINE=f"{PREFIX}archiver_fails 1",
+    )
+    commands = [f"cat {WATCH} {VERIFICATION} 2>/dev/null", archiver]
     if layout.site.option(BackupOptions).bucket:
         commands += [
             f"[ -e {SHEET_KEPT} ] || echo {PREFIX}sheet 0",
             f"[ ! -e {STATE}/{DUE} ] || stat -c '{PREFIX}due_at %Y' {STATE}/{DUE}",
         ]
+    return "; ".join([*commands, f"echo {END}"])
+
+
+def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     if backup_servers(layout.site):
-        yield Probe("pgbackrest", "backups", "; ".join([*commands, f"echo {END}"]), read_backups)
+        yield Probe("pgbackrest", "backups", read_metrics(layout), read_backups)

@@ -7,12 +7,13 @@ import os
 import re
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from typing import NamedTuple
 
 from colonnade.onhost.lib.answers import Document, Failed
 from colonnade.onhost.lib.users import AS_POSTGRES
-from colonnade.onhost.lib.wal import Lineage, number_of, parse_position, timeline_of
+from colonnade.onhost.lib.void_backups import is_void
+from colonnade.onhost.lib.wal import Lineage, number_of, parse_history, parse_position, segment_at, timeline_of
 
 CONFIG = "/etc/pgbackrest.conf"
 # pgBackRest's status for any other error than missing backups.
@@ -164,13 +165,24 @@ def choose_before(
 
 
 def _ended_after(database: Database, moment: float) -> int | None:
-    """Returns the timeline that the first restore after the moment has ended, if there was such a restore."""
+    """Returns the timeline that the first restore or reset after the moment has ended, if there was any."""
     for number, archived in sorted(database.histories.items()):
-        if archived > moment and not database.read_history(number).rstrip().endswith(FAILOVER):
+        if archived > moment and _goes_back(database, database.read_history(number), moment):
             running = (timeline_of(name) for name, written in database.segments.items() if written > moment)
             if ended := max((timeline for timeline in running if timeline < number), default=None):
                 return ended
     return None
+
+
+def _goes_back(database: Database, history: str, moment: float) -> bool:
+    """Returns whether a timeline began with a restore, or leaves out WAL that the archive had at the moment."""
+    if not history.rstrip().endswith(FAILOVER):
+        return True
+    parent, end = max(parse_history(history).items())
+    return any(
+        timeline_of(name) == parent and number_of(name) >= segment_at(end) and archived <= moment
+        for name, archived in database.segments.items()
+    )
 
 
 def latest_timeline(database: Database, backups: list[Backup]) -> int:
@@ -201,7 +213,12 @@ class Repositories:
 
     def __init__(self, stanza: str, config: str | None) -> None:
         self.stanza = stanza
-        self.environment = {**os.environ, "PGBACKREST_CONFIG": config} if config else None
+        self.command = ["pgbackrest", f"--stanza={stanza}", "--log-level-stderr=error"]
+        if config:
+            self.command.append(f"--config={config}")
+        if os.getuid() == 0:
+            self.command[:0] = AS_POSTGRES
+        self._infos: dict[int, Document] = {}
         self.warnings: list[str] = []
         self._histories: dict[tuple[int, int], tuple[int, str]] = {}
 
@@ -221,11 +238,19 @@ class Repositories:
             raise NoBackup("the backups cannot be read")
         return list(databases.values())
 
+    def is_void(self, choice: Choice) -> bool:
+        """Returns whether the chosen backup is known to be void. WAL that cannot be read is left to the restore."""
+        try:
+            return is_void([*self.command, f"--repo={choice.repository}"], self._infos[choice.repository], choice.label)
+        except (subprocess.SubprocessError, OSError):
+            return False
+
     def _read(self, repository: int, databases: dict[int, Database]) -> None:
         # Asked for all repositories at once, pgBackRest 2.55 does not decrypt the second one if another server has it.
         (info,) = json.loads(self._ask("info", f"--repo={repository}", "--output=json"), strict=False)
         if info["status"]["code"] == OTHER_ERROR:
             raise Unreadable(info["repo"][0]["status"]["message"])
+        self._infos[repository] = info
         for entry in sorted(info["db"], key=lambda entry: entry["id"]):
             identifier = entry["system-id"]
             databases[identifier] = database = databases.pop(identifier, None) or self._empty(identifier)
@@ -252,10 +277,8 @@ class Repositories:
                 database.segments.setdefault(name[:24], file["time"])
 
     def _ask(self, command: str, *options: str) -> str:
-        words = ("pgbackrest", f"--stanza={self.stanza}", "--log-level-stderr=error", command, *options)
         return subprocess.run(
-            (*AS_POSTGRES, *words) if os.getuid() == 0 else words,
-            env=self.environment,
+            (*self.command, command, *options),
             stdin=subprocess.DEVNULL,
             capture_output=True,
             errors="replace",
@@ -279,17 +302,27 @@ def choose_backup(
     is_undo: bool = False,
     whole: bool = False,
     config: str | None = None,
+    skip: Collection[str] = (),
 ) -> tuple[Choice, list[str]]:
     """Returns the choice for a Unix time, or for the end of the archive, and warnings. Raises Failed without a choice.
 
-    With `whole`, it also fails if a part of the archive is out of reach.
+    With `whole`, it also fails if a part of the archive is out of reach. `skip` has labels of backups to pass over.
     """
     repositories = Repositories(stanza, config)
 
     def choose() -> tuple[Choice, list[str]]:
-        if moment is None:
-            return choose_newest(repositories.databases(), whole)
-        return choose_before(repositories.databases(), moment, ended, is_undo)
+        databases, left_out = repositories.databases(), set(skip)
+        while True:
+            for database in databases:
+                database.backups[:] = [backup for backup in database.backups if backup.label not in left_out]
+            if moment is None:
+                choice, warnings = choose_newest(databases, whole)
+            else:
+                choice, warnings = choose_before(databases, moment, ended, is_undo)
+            if not repositories.is_void(choice):
+                return choice, warnings
+            left_out.add(choice.label)
+            repositories.warnings.append(f"backup {choice.label} is void: the archive has WAL of another history")
 
     try:
         try:

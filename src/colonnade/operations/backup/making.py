@@ -9,6 +9,7 @@ from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.errors import UserError
 from colonnade.model.progress import server_lines
 from colonnade.model.site import Site
+from colonnade.onhost.programs.pgbackrest.keeper import NEW_ARCHIVE, OTHER_HISTORY
 from colonnade.operations.backup.listing import Backup, read_all_backups
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -16,7 +17,7 @@ from colonnade.remote.waiting import waiting_for
 
 START = "systemctl start colonnade-backup.service"
 WATCH = "systemctl start colonnade-backup-watch.service"
-JOURNAL = "journalctl -u colonnade-backup -o cat -n 10 --no-pager"
+JOURNAL = "journalctl -I -u colonnade-backup -o cat -n 10 --no-pager"
 REPAIR = "repair that server as the runbook DatabaseCorrupt says, then colonnade backup now"
 
 
@@ -42,8 +43,8 @@ async def make_backups(site: Site, fleet: Fleet, log: Callable[[str], None], *, 
     errors: list[UserError] = []
     for name in fleet.remotes:
         errors += (await fleet.run_on(back_up, [name]))[1].values()
-    if bucket and made:
-        # Otherwise a server that had its turn before the primary would report the old state for five minutes.
+    if (bucket and made) or any(error.hint == NEW_ARCHIVE for error in errors):
+        # A server that has failed, or had its turn before the primary, would report the old state for five minutes.
         await fleet.run_on(lambda remote: remote.run(WATCH))
     errors += fleet.failures.values()
     for error in errors[1:]:
@@ -75,6 +76,8 @@ def check_result(server: str, new: Sequence[Backup], journal: str | None, *, ful
         raise UserError(
             server, f"the backup failed: {damage}. There is no new good backup", REPAIR, detail=journal or ""
         )
+    if journal and OTHER_HISTORY in journal:
+        raise UserError(server, f"the backup failed: {OTHER_HISTORY}, as after a reset to a snapshot", NEW_ARCHIVE)
     if journal is not None:
         raise UserError(server, "the backup failed", detail=journal)
     if not new:

@@ -117,11 +117,15 @@ class DatabaseReplacement:
 
         This may be run again after any failure.
         """
+        await self.stop()
+        await self.replace(commands)
+        await self.start_anew()
+
+    async def stop(self) -> None:
+        """Stops the database and any restore that still runs. The replicas stop first, so that none is promoted."""
         with waiting_for(server_lines(self.log), self.primary, "the database to stop"):
             await self._run(STOP, self.replicas)
             await self._run(STOP, (self.primary,))
-        await self.replace(commands)
-        await self.start_anew()
 
     async def start_anew(self, reset: str = RESET) -> None:
         """Start the cluster on the replaced data, after a command that makes Patroni forget the former data."""

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 
 from colonnade.onhost.lib.own_files import beside_launcher
 from colonnade.onhost.lib.users import AS_POSTGRES
-from colonnade.onhost.programs.pgbackrest.commands import succeeds
+from colonnade.onhost.programs.pgbackrest.commands import call, succeeds
 from colonnade.onhost.programs.pgbackrest.replay import Replay, server_options
 from colonnade.onhost.programs.pgbackrest.settings import Settings
 
@@ -83,6 +83,17 @@ class OwnData(Replay):
         with self.started(signal.SIGQUIT, **parameters) as postmaster:
             self.await_replay(postmaster.pid, self.is_promoted)
         return postmaster.returncode == 0
+
+    def finish_crash_recovery(self) -> None:
+        """Leaves a primary's data as after a clean shutdown. Ends the program if PostgreSQL still runs."""
+        if self.state() != "shut down":
+            postgres = (f"{self.bin}/postgres", "--single", "-D", self.folder, "-c", "archive_command=", "postgres")
+            call(*AS_POSTGRES, *postgres, stdin=subprocess.DEVNULL, stdout=sys.stderr, cwd="/")
+
+    def upgrade_stanza(self) -> None:
+        """Makes this database the current database of the site's own repositories."""
+        options = (f"--config={self.settings['config']}", f"--lock-path={self.settings['spool']}/identity")
+        call(*AS_POSTGRES, "pgbackrest", self.stanza, *options, "--no-online", "stanza-upgrade")
 
     def recover(self, **parameters: object) -> None:
         """Runs PostgreSQL to the target, with as many prepared transactions as the WAL demands."""

@@ -21,18 +21,22 @@ from colonnade.onhost.lib.answers import Document
 from colonnade.onhost.lib.files import remove
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 from colonnade.onhost.lib.users import AS_POSTGRES
+from colonnade.onhost.lib.void_backups import is_void
 from colonnade.onhost.programs.pgbackrest.commands import log, refused_write
 from colonnade.onhost.programs.pgbackrest.keeper import (
     DAY,
     FAILED,
     LOCKED,
+    NEW_ARCHIVE,
     NO_REPOSITORY,
+    OTHER_HISTORY,
     UNREADABLE,
     Backup,
     Settings,
     current_database,
     repository_lock,
 )
+from colonnade.onhost.programs.pgbackrest.other_history import has_other_history
 
 # In the state folder. `colonnade backup now --full` writes it.
 FULL_DUE = "full-due"
@@ -63,7 +67,7 @@ def main() -> None:
         return
     try:
         is_clean = back_up(settings, "".join(sys.argv[1:]))
-    except (BackupError, subprocess.CalledProcessError) as error:
+    except (BackupError, subprocess.SubprocessError) as error:
         with contextlib.suppress(OSError):
             open(f"{settings['state']}/{FAILED}", "w").close()
         sys.exit(f"the backup failed: {error}")
@@ -86,11 +90,14 @@ def back_up(settings: Settings, wanted: str) -> bool:
     # With a bucket that refuses writes, pgBackRest would wait for the archive for half an hour.
     if not settings["folder"] and refused_write(*command(settings)):
         raise BackupError("the bucket refuses writes: check its quota and the rights of its key")
+    if has_other_history(settings):
+        raise BackupError(f"{OTHER_HISTORY}: {NEW_ARCHIVE}")
     corrupt, is_clean = known_corrupt(settings), True
     while True:
         has_source = any(member["name"] not in corrupt for member in settings["members"])
         backup_type = choose_type(info(settings)["backup"], wanted, time.time(), has_source=has_source)
         backup, source = copy_database(settings, backup_type, corrupt)
+        require_own_wal(settings, backup["label"])
         for name in (FAILED, *((FULL_DUE,) if backup["type"] == "full" else ())):
             remove(f"{settings['state']}/{name}")
         if not backup["error"]:
@@ -155,6 +162,14 @@ def copy_database(settings: Settings, backup_type: str, corrupt: set[str]) -> tu
     warning = BAD_PAGE.search(output)
     sources = (member["name"] for member in settings["members"] if warning and member["host"] == warning[1])
     return backups[-1], next(sources, "")
+
+
+def require_own_wal(settings: Settings, label: str) -> None:
+    """Deletes a void backup and raises BackupError. Retention would otherwise give up good backups for it."""
+    if is_void(command(settings), info(settings), label):
+        keep_others = ("--repo1-retention-full-type=count", "--repo1-retention-full=9999999")
+        pgbackrest(settings, OWN_LOCK, *keep_others, f"--set={label}", "expire")
+        raise BackupError(f"backup {label} is void, because {OTHER_HISTORY}: {NEW_ARCHIVE}")
 
 
 def try_backup(settings: Settings, *options: str) -> tuple[int, str]:

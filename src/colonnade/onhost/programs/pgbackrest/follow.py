@@ -12,7 +12,6 @@ from __future__ import annotations
 import glob
 import os
 import signal
-import subprocess
 import sys
 import time
 from contextlib import suppress
@@ -155,9 +154,7 @@ def archive_last_wal(data: OwnData) -> None:
     if os.path.exists(f"{data.folder}/standby.signal"):
         return
     os.chdir(data.folder)
-    if data.state() != "shut down":
-        postgres = (f"{data.bin}/postgres", "--single", "-D", data.folder, "-c", "archive_command=", "postgres")
-        call(*AS_POSTGRES, *postgres, stdin=subprocess.DEVNULL, stdout=sys.stderr)
+    data.finish_crash_recovery()
     for ready in sorted(glob.glob("pg_wal/archive_status/*.ready")):
         status = ready.removesuffix(".ready")
         segment = f"{data.folder}/pg_wal/{os.path.basename(status)}"

@@ -19,6 +19,8 @@ LOCKED = 50
 # Codes in `pgbackrest info`.
 HEALTHY, NO_REPOSITORY, NO_BACKUP, UNREADABLE = 0, 1, 2, 99
 DAY = 86400
+NEW_ARCHIVE = "colonnade backup now --new-archive"
+OTHER_HISTORY = "the archive has WAL of another history"
 
 Backup = Document
 """An entry of `pgbackrest info`."""

@@ -69,21 +69,29 @@ def fetch_histories(data: OwnData) -> None:
 
 
 def renew_identity(data: OwnData) -> None:
-    """Gives the database a new system identifier, as pg_createsubscriber does, and makes it the repository's database.
-
-    pgBackRest then refuses WAL and backups from servers with the former identifier, whichever programs they run.
-    """
+    """Shuts all other servers out of the repository, unless the repository takes no writes."""
     if (refused := refused_write(*PGBACKREST)) == "put":
         log("warning: the bucket takes no writes, so the old servers are not shut out of it: keep them off")
         return
     if refused:
         sys.exit("the bucket refuses to delete a file: check the rights of its key")
+    change_identifier(data)
+
+
+def change_identifier(data: OwnData) -> None:
+    """Gives the database a new system identifier, as pg_createsubscriber does, and makes it the repository's database.
+
+    pgBackRest then refuses WAL and backups from servers with the former identifier, whichever programs they run.
+    """
+    # pg_resetwal would discard the WAL that a crashed database still needs.
+    if data.state() != "shut down":
+        sys.exit("PostgreSQL has not shut down cleanly")
     with open(f"{data.folder}/global/pg_control", "r+b") as control:
         control.write(struct.pack("=Q", int(time.time() * 2**32)))
-    # Forced, because the file's checksum is wrong now. The database was shut down cleanly.
+    # Forced, because the file's checksum is wrong now.
     if not succeeds(*AS_POSTGRES, f"{data.bin}/pg_resetwal", "--force", data.folder, capture_output=True):
         sys.exit("pg_resetwal has failed")
     # It leaves wal_level=minimal, with which Patroni could not start the database.
     if not data.run_postgres():
         sys.exit("PostgreSQL does not start with its new identifier")
-    call(*PGBACKREST, data.stanza, f"--lock-path={data.settings['spool']}/identity", "--no-online", "stanza-upgrade")
+    data.upgrade_stanza()

@@ -39,6 +39,7 @@ from colonnade.onhost.programs.pgbackrest.keeper import (
     current_database,
     repository_lock,
 )
+from colonnade.onhost.programs.pgbackrest.other_history import has_other_history
 
 Archived = dict[str, int]
 """When each WAL segment was archived, by its name."""
@@ -61,6 +62,7 @@ HELP = {
     "colonnade_backup_gap_timestamp_seconds": "when WAL was last found missing; 0 if never",
     "colonnade_backup_failed": "1 when the last backup failed, or has corrupt pages",
     "colonnade_backup_pruned_timestamp_seconds": "when backups or WAL were last deleted for lack of room",
+    "colonnade_backup_other_history": "1 on the primary while the archive has WAL that the database has not written",
     "colonnade_backup_wal_waits": "1 on the primary while its last complete WAL segment is not in the archive",
 }
 ERRORS = (subprocess.SubprocessError, ValueError, KeyError, IndexError)
@@ -82,7 +84,7 @@ def main() -> None:
             case ["gap", first, *last]:
                 sys.exit(is_missing(pgbackrest.archived(), first, *last))
             case ["since"]:
-                if usable := good(pgbackrest.backups()):
+                if not has_other_history(settings) and (usable := good(pgbackrest.backups())):
                     print(continuous_since(usable, pgbackrest.archived()))
             case ["room"]:
                 if folder := settings["folder"]:
@@ -117,6 +119,7 @@ def watch(pgbackrest: Backups, settings: Settings) -> None:
     failed_at, last_segment = modified(f"{state}/{FAILED}"), last_complete_segment(settings["data"])
     gauges = gauges_of(backups, archived, failed_at)
     gauges["colonnade_backup_wal_waits"] = int(bool(last_segment) and last_segment not in archived)
+    gauges["colonnade_backup_other_history"] = int(has_other_history(settings))
     # The next backup may close a gap before a monitor has seen it.
     if gauges["colonnade_backup_gap"]:
         open(f"{state}/{GAP}", "w").close()

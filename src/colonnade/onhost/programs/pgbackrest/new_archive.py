@@ -1,0 +1,49 @@
+"""Begins a new archive for the data that this server has. The former archive and its backups stay.
+
+`new-archive check` fails unless the repositories take writes and know this database. It changes nothing.
+`new-archive begin` gives the database a new system identifier, while Patroni is stopped. It may be repeated.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import sys
+
+from colonnade.onhost.programs.pgbackrest.alone import OwnData, require_no_patroni
+from colonnade.onhost.programs.pgbackrest.commands import call, output, refused_write
+from colonnade.onhost.programs.pgbackrest.replay import begin_program
+from colonnade.onhost.programs.pgbackrest.restore import PGBACKREST, change_identifier
+
+
+def main(*words: str) -> None:
+    data = OwnData(begin_program())
+    if os.path.exists(f"{data.folder}/standby.signal"):
+        sys.exit("this server has a replica")
+    match words:
+        case ["check"]:
+            check(data)
+        case ["begin"]:
+            begin(data)
+        case _:
+            sys.exit("usage: new-archive check|begin")
+
+
+def check(data: OwnData) -> None:
+    if refused_write(*PGBACKREST):
+        sys.exit("the storage of the backups takes no writes: check its quota and the rights of its key")
+    (info,) = json.loads(output(*PGBACKREST, data.stanza, "--repo=1", "--output=json", "info"), strict=False)
+    identifiers = [database["system-id"] for database in info["db"]]
+    if not identifiers:
+        sys.exit("there is no archive that can be read: colonnade backup now")
+    if int(data.control("Database system identifier")) not in identifiers:
+        sys.exit("the backups are those of another database: colonnade restore --from-nothing brings it back")
+
+
+def begin(data: OwnData) -> None:
+    require_no_patroni()
+    data.finish_crash_recovery()
+    data.prepared = data.demanded("max_prepared_transactions")
+    # pgBackRest would take its notes on the former archive's segments for answers of the new archive.
+    call("find", data.settings["spool"], "-path", "*/out/*", "-delete")
+    change_identifier(data)
