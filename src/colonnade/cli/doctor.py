@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterable
 from dataclasses import replace
 from time import time
 
@@ -18,7 +19,7 @@ from colonnade.init.older_settings import settings_findings
 from colonnade.model.diagnosis import HELP, Diagnosis, as_samples
 from colonnade.model.finding import Finding
 from colonnade.observe.doctor.diagnose import diagnose
-from colonnade.observe.unfinished_changes import find_unfinished_changes
+from colonnade.operations.backup.unsaved_releases import find_unsaved_releases
 from colonnade.operations.old_python import find_old_pythons
 from colonnade.operations.opening.run_record import write_metrics
 from colonnade.operations.operator_access import secrets_findings
@@ -45,13 +46,18 @@ async def _diagnose(session: Session) -> list[Finding]:
     async with open_fleet(session.site.servers, session.site.access) as fleet:
         findings = [*await diagnose(session.layout(), fleet), *settings_findings(session.site)]
         findings += process_findings(session.site)
-        unfinished = await find_unfinished_changes(session.site, fleet)
-        # Also in JSON: without its -e, a command that deletes would mean production.
-        left = (*await find_unused_data(session.site, fleet), *await find_old_pythons(session.site, fleet))
-        for finding in (*unfinished, *left, *secrets_findings(session.loaded)):
-            findings.append(replace(finding, hint=with_given_options(finding.hint)))
-        # For the dashboard. A monitor that cannot be reached is a finding already.
-        await write_metrics(session.site, fleet, "doctor", as_samples(Diagnosis(time(), tuple(findings))), HELP)
-        # Not for the dashboard, which would show an outage until the next run.
-        outages = outage_findings(session.site, await read_status_report(session, fleet))
-    return [*(replace(outage, hint=with_given_options(outage.hint)) for outage in outages), *findings]
+        findings += _with_options(await find_unused_data(session.site, fleet))
+        findings += _with_options(await find_old_pythons(session.site, fleet))
+        findings += _with_options(await find_unsaved_releases(session, fleet))
+        findings += _with_options(secrets_findings(session.loaded))
+        report = await read_status_report(session, fleet)
+        unfinished = _with_options(operation.as_finding(session.site) for operation in report.unfinished)
+        # For the dashboard, without outages: it would show them until the next run.
+        diagnosis = Diagnosis(time(), (*unfinished, *findings))
+        await write_metrics(session.site, fleet, "doctor", as_samples(diagnosis), HELP)
+    return [*unfinished, *_with_options(outage_findings(session.site, report)), *findings]
+
+
+def _with_options(findings: Iterable[Finding]) -> list[Finding]:
+    """Completes the hints, also for JSON: without its -e, a command that deletes would mean production."""
+    return [replace(finding, hint=with_given_options(finding.hint)) for finding in findings]

@@ -9,7 +9,6 @@ from typing import Any
 
 from colonnade.components.app.api import RELEASES
 from colonnade.model.app import App
-from colonnade.model.finding import Finding
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role, Site
 from colonnade.model.unfinished_change import UnfinishedChange
@@ -47,12 +46,6 @@ def parse_unfinished_changes(site: Site, texts: Mapping[str, str]) -> tuple[Unfi
     """Reads what that script has printed on each server."""
     marks = ((app, {name: parse_marks(app.name, text) for name, text in texts.items()}) for app in site.apps)
     return tuple(change for app, by_server in marks for change in unfinished_changes(app, by_server))
-
-
-async def find_unfinished_changes(site: Site, fleet: Fleet) -> list[Finding]:
-    """Returns the same as findings of `doctor`."""
-    changes = await read_unfinished_changes(site, fleet)
-    return [Finding("warning", ", ".join(own.servers), f"{own.title} is unfinished", own.command) for own in changes]
 
 
 def parse_marks(app: str, text: str) -> Marks:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TypeVar
 
@@ -21,10 +21,11 @@ from colonnade.observe import prometheus
 from colonnade.observe.app_outages import AppOutage, describe_outage, troubled_apps, with_outages
 from colonnade.observe.connections import Connection, read_connections
 from colonnade.observe.prometheus import Alert
-from colonnade.observe.status import DOWN, SiteStatus
+from colonnade.observe.status import DEGRADED, DOWN, SERVING, SiteStatus
 from colonnade.observe.visitors import WINDOW, Visitors, judge_visitors
 from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.visitor_results import Results, read_results
+from colonnade.operations.opening.unfinished import Unfinished, read_abandoned
 from colonnade.operations.session import Session
 from colonnade.operations.status import read_site_status
 from colonnade.remote.agent import ask
@@ -44,9 +45,27 @@ class StatusReport:
     outages: tuple[AppOutage, ...] = ()
     alerts: tuple[Alert, ...] | None = None
     """None if no monitor has answered. Alerts outlast their causes, so they do not change the verdict."""
+    unfinished: tuple[Unfinished, ...] = ()
 
 
 async def read_status_report(session: Session, fleet: Fleet) -> StatusReport:
+    report, unfinished = await asyncio.gather(_read_health(session, fleet), read_abandoned(session, fleet))
+    return beginning_with(report, unfinished)
+
+
+def beginning_with(report: StatusReport, unfinished: list[Unfinished]) -> StatusReport:
+    """Makes the unfinished operations the first reasons. Pure."""
+    status = report.status
+    if status.stands_by_for:
+        # A standby runs no app, and a takeover brings other releases.
+        unfinished = [operation for operation in unfinished if not operation.app]
+    if status.verdict == SERVING and any(operation.is_grave for operation in unfinished):
+        status = replace(status, verdict=DEGRADED)
+    reasons = tuple(dict.fromkeys([*map(str, unfinished), *status.reasons]))
+    return replace(report, status=replace(status, reasons=reasons), unfinished=tuple(unfinished))
+
+
+async def _read_health(session: Session, fleet: Fleet) -> StatusReport:
     site, status = session.site, await read_site_status(session, fleet)
     results, alerts = await asyncio.gather(
         _ask_role(site, fleet, status, Role.WEB, partial(_read_results, site)),
@@ -72,7 +91,8 @@ def outage_findings(site: Site, report: StatusReport) -> list[Finding]:
         findings.append(Finding("error", outage.app, problem, outage.command, days=0))
     status = report.status
     if not findings and status.verdict == DOWN and not status.stands_by_for:
-        findings.append(Finding("error", site.name, f"is down: {status.reasons[0]}", "colonnade status", days=0))
+        reason = next(iter(status.reasons[len(report.unfinished) :]), "visitors get no answer")
+        findings.append(Finding("error", site.name, f"is down: {reason}", "colonnade status", days=0))
     return findings
 
 

@@ -2,17 +2,28 @@
 
 import asyncio
 import subprocess
+from dataclasses import replace
 from datetime import UTC, datetime
 
 import pytest
 
+from colonnade.errors import UserError
+from colonnade.model.partner import Partner
+from colonnade.observe.standby import refusal
+from colonnade.observe.status import judge
+from colonnade.onhost.lib.files import exclusive
 from colonnade.operations.opening import opening, unfinished
+from colonnade.operations.opening.lock import holder
 from colonnade.operations.operator import Operator
 from colonnade.operations.session import load_session
+from colonnade.operations.status_report import StatusReport, beginning_with
 from colonnade.remote.connection import Remote, Result
+from colonnade.remote.fleet import Fleet
 from colonnade.spec.secrets.contents import Rotation, Secret
 from colonnade.spec.secrets.rotation import begin
 from colonnade.spec.secrets.store import change
+from tests.readings import all_well
+from tests.sites import example
 
 MARKS = {
     "etc/colonnade/unfinished-restore": "colonnade restore --undo",
@@ -66,3 +77,59 @@ def test_each_is_named_with_its_command(steps, warnings, tmp_path):
         "warning: the rotation of the site's CA is unfinished: colonnade secrets rotate ca",
     ]
     assert not any("deploy" in line for line in warnings("rollback"))
+
+
+def mark(tmp_path, name, text):
+    (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+    (tmp_path / name).write_text(text)
+
+
+def fleet_of(session):
+    return Fleet({server.name: Remote(server, None, sudo=False) for server in session.site.servers})
+
+
+def test_status_begins_with_what_no_command_is_at_work_on_and_changes_nothing(steps, warnings, tmp_path):
+    session, lease = load_session(steps.spec, None), "b/var/lib/colonnade-leases/colonnade-back-generation-web"
+    mark(tmp_path, lease, 'rm "$0"')
+    mark(tmp_path, "b/etc/colonnade/unfinished-restore-of-web", "colonnade restore --app web")
+    mark(tmp_path, "a/run/colonnade.lock", holder("restore"))
+    with exclusive(str(tmp_path / "a/run/colonnade.lock"), 0):
+        assert asyncio.run(unfinished.read_abandoned(session, fleet_of(session))) == []
+
+    (abandoned,) = asyncio.run(unfinished.read_abandoned(session, fleet_of(session)))
+    site = example("trio")
+    healthy = replace(judge(site, all_well(site), ()), reasons=("another reason",))
+    status = beginning_with(StatusReport(healthy), [abandoned]).status
+    assert status.reasons == ("a restore is unfinished: colonnade restore --app web", "another reason")
+    assert (healthy.verdict, status.verdict) == ("serving", "degraded")
+    assert abandoned.as_finding(site).severity == "error"
+    assert (tmp_path / lease).exists()
+
+
+def test_a_deploy_waits_until_the_database_of_a_takeover_runs(steps, warnings, tmp_path):
+    session = load_session(steps.spec, None)
+    site = replace(session.site, partner=Partner("old", None, (), True, None, ""))
+    session = replace(session, loaded=replace(session.loaded, site=site))
+
+    async def deploy():
+        async with opening.open_operation(session, "deploy"):
+            return "goes on"
+
+    mark(tmp_path, "b/etc/colonnade/unfinished-takeover", "begun")
+    with pytest.raises(UserError, match=r"(?s)a takeover is unfinished; nothing was changed.*colonnade take-over"):
+        asyncio.run(deploy())
+    mark(tmp_path, "b/etc/colonnade/unfinished-takeover", "database-runs")
+    assert asyncio.run(deploy()) == "goes on"
+
+
+@pytest.mark.parametrize(
+    ("stage", "hint"),
+    [
+        (b"", "run the command without -e"),
+        (b"begun\n", "colonnade take-over"),
+        (b"hands-over\n", "run take-over without -e"),
+    ],
+)
+def test_a_standby_sends_nobody_to_its_partner_during_a_takeover(steps, stage, hint):
+    steps.note(Remote, "run", Result(0, stage, b""))
+    assert asyncio.run(refusal(fleet_of(load_session(steps.spec, None)), "old", "without -e")).hint.startswith(hint)

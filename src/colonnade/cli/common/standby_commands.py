@@ -19,7 +19,7 @@ SECONDS = 5
 async def check_role(words: Sequence[str], remotes: Mapping[str, Remote]) -> None:
     """Raises UserError if the command needs a site that serves, and these servers stand by."""
     # Here, not above: most refusals need no SSH.
-    from colonnade.observe.standby import serving_partner, standing_by
+    from colonnade.observe.standby import refusal, serving_partner
     from colonnade.onhost.lib.time_limit import wait_at_most
     from colonnade.remote.fleet import Fleet
 
@@ -28,6 +28,6 @@ async def check_role(words: Sequence[str], remotes: Mapping[str, Remote]) -> Non
         with suppress(TimeoutError):
             partner = await wait_at_most(serving_partner(Fleet(remotes)), SECONDS)
     if partner and May.ON_STANDBY not in may:
-        raise standing_by(*partner)
+        raise await refusal(Fleet(remotes), *partner)
     if partner:
         print("note: this site stands by. Its partner {} is reached {}".format(*partner), file=sys.stderr)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, nullcontext
 
+from colonnade.errors import UserError
 from colonnade.operations.opening.last_apply import read_history
 from colonnade.operations.opening.lock import site_lock
 from colonnade.operations.opening.run_record import recorded_run
@@ -55,5 +56,8 @@ async def _warn_of_stale_spec(session: Session, fleet: Fleet, verb: str) -> None
 
 async def _warn_of_unfinished(session: Session, fleet: Fleet, verb: str) -> None:
     for unfinished in await read_unfinished(session, fleet):
+        if verb in unfinished.refuses:
+            problem = f"{unfinished.title} is unfinished; nothing was changed"
+            raise UserError(session.site.name, problem, unfinished.command)
         if verb not in unfinished.verbs:
-            session.log(f"warning: {unfinished.title} is unfinished: {unfinished.command}")
+            session.log(f"warning: {unfinished}")

@@ -5,16 +5,23 @@ An unfinished removal of a server has none: it is a part of every plan until it 
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
+from colonnade.model.finding import Finding
 from colonnade.model.recovery import UNFINISHED_RECOVERY, UNFINISHED_RESTORE
 from colonnade.model.scripts import shell_script
+from colonnade.model.site import Site
+from colonnade.observe.standby import takeover_command
 from colonnade.observe.unfinished_changes import mark_scripts, parse_unfinished_changes
 from colonnade.onhost.lib.standby_paths import UNFINISHED_TAKEOVER
+from colonnade.onhost.programs.pgbackrest.keeper import NEW_ARCHIVE
 from colonnade.onhost.steps.candidates import LEASE_PREFIX, LEASES
+from colonnade.onhost.steps.lock import PATH as LOCK
 from colonnade.operations.patch.marks import BEGUN
 from colonnade.operations.rotate import texts as rotation_texts
 from colonnade.operations.session import Session
+from colonnade.operations.standby.situation import Stage
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.texts import read_together
 from colonnade.spec.secrets.operators import former_operators
@@ -27,8 +34,9 @@ READ = shell_script(
     RECOVERY=UNFINISHED_RECOVERY,
     TAKEOVER=UNFINISHED_TAKEOVER,
     PATCH=BEGUN,
-    LEASES=f"{LEASES}/{LEASE_PREFIX}",
+    LOCK=LOCK,
 )
+END_LEASES = shell_script("operations/opening", "end-leases", LEASES=f"{LEASES}/{LEASE_PREFIX}")
 # By the verb of an app's unfinished change: the commands that deal with it themselves.
 FINISHED_BY = {
     "deploy": ("deploy", "rollback"),
@@ -45,6 +53,20 @@ class Unfinished:
     """It finishes the operation."""
     verbs: tuple[str, ...]
     """Those that deal with it themselves."""
+    where: str = ""
+    """Servers, unless it is a matter of the whole site."""
+    app: str = ""
+    is_grave: bool = False
+    """Until it is finished, visitors may get no answer, or commits no backup."""
+    refuses: tuple[str, ...] = ()
+    """The verbs that must wait for it."""
+
+    def __str__(self) -> str:
+        return f"{self.title} is unfinished: {self.command}"
+
+    def as_finding(self, site: Site) -> Finding:
+        severity, days = ("error", 0) if self.is_grave else ("warning", None)
+        return Finding(severity, self.where or site.name, f"{self.title} is unfinished", self.command, days=days)
 
 
 async def read_unfinished(session: Session, fleet: Fleet) -> list[Unfinished]:
@@ -52,27 +74,53 @@ async def read_unfinished(session: Session, fleet: Fleet) -> list[Unfinished]:
 
     Also withdraws the candidates of earlier commands: the caller may undrain a server before their leases end.
     """
+    scripts = dict.fromkeys(fleet.remotes, f"{READ}; {END_LEASES}")
+    return _parse(session, *await read_together(fleet, scripts, mark_scripts(session.site)))
+
+
+async def read_abandoned(session: Session, fleet: Fleet) -> list[Unfinished]:
+    """Returns the unfinished operations on which no command is at work. It changes nothing, and needs no lock."""
     texts, app_marks = await read_together(fleet, dict.fromkeys(fleet.remotes, READ), mark_scripts(session.site))
-    changes = parse_unfinished_changes(session.site, app_marks)
-    marks = ((server, line) for server, text in texts.items() for line in text.splitlines())
+    holders = "".join(line for text in texts.values() for line in text.splitlines() if line.startswith("lock "))
+
+    def is_attended(operation: Unfinished) -> bool:
+        return any(f"), {verb}, since " in holders for verb in operation.verbs)
+
+    return [operation for operation in _parse(session, texts, app_marks) if not is_attended(operation)]
+
+
+def _parse(session: Session, texts: Mapping[str, str], app_marks: Mapping[str, str]) -> list[Unfinished]:
     unfinished = list[Unfinished]()
-    for server, line in marks:
+    for server, text in texts.items():
+        unfinished += _on_server(session.site, server, text)
+    for change in parse_unfinished_changes(session.site, app_marks):
+        verbs, servers = FINISHED_BY[change.verb], ", ".join(change.servers)
+        unfinished.append(Unfinished(change.title, change.command, verbs, servers, change.app))
+    unfinished += _in_secrets(session)
+    return list(dict.fromkeys(unfinished))
+
+
+def _on_server(site: Site, server: str, text: str) -> Iterator[Unfinished]:
+    for line in text.splitlines():
         kind, _, rest = line.partition(" ")
         if kind == "restore" and rest:
-            unfinished.append(Unfinished("a restore", rest, ("restore",)))
+            title = "the change to a new archive" if rest == NEW_ARCHIVE else "a restore"
+            yield Unfinished(title, rest, ("restore",), is_grave=True)
         elif kind == "recovery":
-            unfinished.append(Unfinished("a recovery", "colonnade recover", ("recover",)))
-        elif kind == "takeover" and (partner := session.site.partner):
-            command = f"run take-over {partner.option}" if rest == "hands-over" else "colonnade take-over"
-            unfinished.append(Unfinished("a takeover", command, ("take-over", "stand-by")))
+            yield Unfinished("a recovery", "colonnade recover", ("recover",), is_grave=True)
+        elif kind == "takeover" and site.partner:
+            command = takeover_command(rest, site.partner.option)
+            # At this stage the takeover may still replace the database, and visitors are held back.
+            refuses = ("deploy", "rollback") if rest == Stage.BEGUN else ()
+            yield Unfinished("a takeover", command, ("take-over", "stand-by"), is_grave=True, refuses=refuses)
         elif kind == "patch":
-            unfinished.append(Unfinished(f"the patch of {server}", "colonnade patch", ("patch",)))
-    unfinished += (Unfinished(change.title, change.command, FINISHED_BY[change.verb]) for change in changes)
+            yield Unfinished(f"the patch of {server}", "colonnade patch", ("patch",), server)
+
+
+def _in_secrets(session: Session) -> Iterator[Unfinished]:
     if session.loaded.secrets_path.exists() and (rotation := open_contents(session.loaded).rotation):
         title = f"the rotation of {rotation_texts.name(rotation)}"
-        unfinished.append(Unfinished(title, rotation_texts.command(rotation), ("secrets rotate",)))
+        yield Unfinished(title, rotation_texts.command(rotation), ("secrets rotate",))
     for name in (departure.name for departure in former_operators(session.loaded) if not departure.finished):
         # The removal itself applies and rotates.
-        command = f"colonnade operators remove {name}"
-        unfinished.append(Unfinished(f"the removal of {name}", command, ("apply", "secrets rotate")))
-    return list(dict.fromkeys(unfinished))
+        yield Unfinished(f"the removal of {name}", f"colonnade operators remove {name}", ("apply", "secrets rotate"))
