@@ -9,6 +9,7 @@ from typing import Annotated
 
 import typer
 
+from colonnade.cli import db_access
 from colonnade.cli.common.app_option import AppOption, selected_app
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.cli.common.session import log, open_session
@@ -30,6 +31,8 @@ UrlArgument = Annotated[str, typer.Argument(metavar="URL", help="postgresql://US
 TargetArgument = Annotated[Path, typer.Argument(metavar="FILE", help="for pg_restore, or `colonnade db import`")]
 
 app = typer.Typer(help="Import, export or copy an app's database.", no_args_is_help=True)
+app.command("tunnel")(db_access.tunnel)
+app.command("reader")(db_access.reader)
 
 
 @app.command("import")

@@ -1580,6 +1580,31 @@ groups:
 
         - The site then catches up by itself. The primary archives the waiting WAL. If WAL was dropped, a new backup begins
         within five minutes.'
+  - alert: ArchiveRefusesWal
+    expr: max(colonnade_backup_other_history{server=~"a|b"} == 1 or increase(pg_stat_archiver_failed_count[5m]) > 0 and increase(pg_stat_archiver_archived_count[5m])
+      == 0 unless on () max(colonnade_backup_storage_up{server=~"a|b"}) == 0)
+    for: 9m
+    labels:
+      severity: critical
+      tier: database
+    annotations:
+      summary: the archive refuses the primary's WAL
+      description: New commits cannot be restored, and no backup succeeds. Was a server reset to a snapshot of its disk?
+      runbook_url: docs/runbooks/ArchiveRefusesWal.md
+      steps: 'Look at:
+
+        - Does the archive have WAL of another history? `colonnade status`
+
+        - What has pgBackRest logged on the primary? `colonnade logs -u patroni --grep archive`
+
+        Do:
+
+        - After a reset, keep the present data and begin a new archive: `colonnade backup now --new-archive`. The database
+        restarts. The time before the reset can still be restored, also with `--beside`.
+
+        - If other servers have replaced this site with `restore --from-nothing`, turn these servers off instead.
+
+        - Otherwise check the quota of the bucket and the rights of its key. The primary then catches up by itself.'
   - alert: RecoveryGrows
     expr: colonnade_backup_recovery_seconds > 600 and colonnade_backup_recovery_seconds > 2 * min_over_time(colonnade_backup_recovery_seconds[14d])
     for: 4m
