@@ -80,6 +80,17 @@ def test_requests_that_timed_out_count_until_their_page_answers(packages, proxy)
         until(lambda: begun(proxy, "/pay") == before + 4, "the page has its half again")
 
 
+def test_a_page_heals_as_soon_as_the_workers_in_which_it_hangs_are_drained(packages, proxy):
+    with running_worker(proxy, packages, "shop"):
+        visits(proxy, "/pay?until=never", 4)
+        assert_begun(proxy, "/pay", 4)
+        repaired = visits(proxy, "/pay", 10)
+        assert_begun(proxy, "/pay", 4)
+        # With no worker in rotation, the same worker stands in for its successor.
+        proxy.admin("set server app-shop/a-1 state drain")
+        assert [visit.status() for visit in repaired] == [200] * 10
+
+
 def test_no_way_of_ending_keeps_a_slot(packages, proxy):
     with running_worker(proxy, packages, "shop"):
         for path in ("/export?rows=100000&width=1000", "/export?rows=5&end=error", "/export?rows=1&length=9") * 8:
@@ -88,11 +99,14 @@ def test_no_way_of_ending_keeps_a_slot(packages, proxy):
             visit.leave()
         for visit in visits(proxy, "/quick", 50):
             visit.leave()
+        Visit(proxy, "shop", "/quick").answer()
         visits(proxy, "/crash?until=never", 3)
         assert_begun(proxy, "/crash", 3)
     until(lambda: re.search(r"\napp-shop,a-1,.*,DOWN,", proxy.admin("show stat")), "the worker is down")
     assert Visit(proxy, "shop", "/").status() == 503
     with running_worker(proxy, packages, "shop"):
+        # Each comes after what is left of its page in the queue, and clears the page's unanswered requests.
+        assert [Visit(proxy, "shop", path).status() for path in ("/export", "/quick", "/crash")] == [200] * 3
         assert_all_slots_are_free(proxy)
 
 

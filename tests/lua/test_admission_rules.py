@@ -83,6 +83,12 @@ def test_no_request_is_refused_for_a_failover(simulate, seconds, stalled):
     assert simulate(rates + failover * 2 + "report('/') report('/write')")[1::3] == [0, 0]
 
 
+@pytest.mark.parametrize("busy", [60, 60.5, 61, 61.5])
+def test_a_site_that_always_has_a_short_queue_waits_through_a_failover_too(simulate, busy):
+    steady = f"for _ = 1, 70 do send('/') end for _ = 1, {busy} / STEP do send('/') serve(STEP, {{}}) end "
+    assert simulate(steady + "serve(5, {{'/', 90}}, '.') serve(30, {{'/', 50}}) report('/')")[1] == 0
+
+
 def test_a_burst_is_not_refused(simulate):
     assert simulate("serve(1, {{'/', 900}}) serve(20, {{'/', 10}}) report('/')")[1] == 0
 

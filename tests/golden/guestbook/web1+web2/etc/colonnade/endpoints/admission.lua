@@ -123,3 +123,30 @@ end
 core.register_filter("release_slot", Release, function(release)
     return release
 end)
+
+local function has_requests(name, worker)
+    local requests_of_worker = 0
+    for _, kind in ipairs({ "app-", "bodies-app-", "any-" }) do
+        local server = core.backends[kind .. name].servers[worker]
+        requests_of_worker = requests_of_worker + (server and server:get_cur_sess() or 0)
+    end
+    return requests_of_worker > 0
+end
+
+local function try_pages_again(app)
+    app.queue.slots:release_unanswered(now())
+    app.queue:admit_waiting(now())
+end
+
+-- A deploy or a restart drains the old workers. The requests that hang in them must not keep a page from the new workers.
+core.register_init(function()
+    for name, app in pairs(APPS) do
+        for worker, server in pairs(core.backends["app-" .. name].servers) do
+            server:event_sub({ "SERVER_ADMIN" }, function()
+                if server:is_draining() and has_requests(name, worker) then
+                    uninterrupted(try_pages_again, app)
+                end
+            end)
+        end
+    end
+end)

@@ -6,7 +6,7 @@
 local REVIEW_SECONDS = 2
 local LONGEST_STALL = 35
 local OVERLOAD_WAIT = 1
--- An overload is over when no request has waited for so long.
+-- An overload is over when no request has been refused for so long.
 local CALM_SECONDS = 5
 
 Queue = {}
@@ -14,7 +14,7 @@ Queue.__index = Queue
 
 -- `wake` is called with each request that has waited, once its `state` is "admitted" or "refused".
 function Queue.new(slots, timeout, wake)
-    local queue = { slots = slots, timeout = timeout, wake = wake, lanes = {}, turns = {}, length = 0, used = -math.huge }
+    local queue = { slots = slots, timeout = timeout, wake = wake, lanes = {}, turns = {}, length = 0, overloaded_until = 0 }
     return setmetatable(queue, Queue)
 end
 
@@ -32,15 +32,14 @@ function Queue:arrive(request, now)
         request.state = "admitted"
         return self.slots:take(request, now)
     end
-    if self.length == 0 and (not self.is_overloaded or now - self.used > CALM_SECONDS) then
-        self.is_overloaded, self.began, self.patient_until = false, now, now
-        self.reviewed, self.reviewed_length = now, math.huge
+    if self.length == 0 then
+        self.reviewed, self.late_length, self.stalled_since, self.patient_until = now, nil, nil, now
     end
     local lane = self:lane_of(request)
     request.state, request.arrived = "waiting", now
     lane.last = lane.last + 1
     lane[lane.last] = request
-    self.length, self.used = self.length + 1, now
+    self.length = self.length + 1
 end
 
 local function first_waiting(lane)
@@ -75,31 +74,46 @@ function Queue:leave(request, now)
     if request.state == "waiting" then
         self:end_wait(request, "refused")
     end
-    self.slots:release(request)
+    self.slots:release(request, now)
     self:admit_waiting(now)
 end
 
-function Queue:review(now)
-    local seconds = now - self.began
-    local is_stalled = 3 * #self.slots:held_since(now - REVIEW_SECONDS) >= self.slots.count
-    if is_stalled then
-        -- The workers get as long again to catch up.
-        self.is_overloaded, self.patient_until = seconds > LONGEST_STALL, now + seconds + REVIEW_SECONDS
-    else
-        self.is_overloaded = now > self.patient_until and self.length >= self.reviewed_length
+function Queue:longest_wait(now)
+    local seconds = 0
+    for _, lane in ipairs(self.turns) do
+        local request = first_waiting(lane)
+        seconds = math.max(seconds, request and now - request.arrived or 0)
     end
-    self.reviewed, self.reviewed_length = now, self.length
+    return seconds
+end
+
+-- Returns whether waiting is in vain. `late_length` is the length at the last review, if requests were late then.
+function Queue:review(now)
+    local late_length = self.late_length
+    self.reviewed, self.late_length = now, self:longest_wait(now) >= OVERLOAD_WAIT and self.length or nil
+    if 3 * self.slots:count_stalled(now - REVIEW_SECONDS, now - LONGEST_STALL) >= self.slots.count then
+        self.stalled_since = self.stalled_since or now - REVIEW_SECONDS
+        local seconds = now - self.stalled_since
+        -- The workers get as long again to catch up.
+        self.patient_until = now + math.min(seconds, LONGEST_STALL) + REVIEW_SECONDS
+        return seconds > LONGEST_STALL
+    end
+    self.stalled_since = nil
+    return now > self.patient_until and late_length and self.length >= late_length
 end
 
 -- Refuses the requests that have waited too long, and drops empty lanes.
 function Queue:expire(now)
-    if not self.is_overloaded and now - self.reviewed >= REVIEW_SECONDS then
-        self:review(now)
+    if now - self.reviewed >= REVIEW_SECONDS and self:review(now) then
+        self.overloaded_until = now + CALM_SECONDS
     end
-    local patience, turns = self.is_overloaded and OVERLOAD_WAIT or self.timeout, {}
+    local patience, turns = now < self.overloaded_until and OVERLOAD_WAIT or self.timeout, {}
     for _, lane in ipairs(self.turns) do
         while first_waiting(lane) and now - first_waiting(lane).arrived >= patience do
             self:end_wait(first_waiting(lane), "refused")
+            if now < self.overloaded_until then
+                self.overloaded_until = now + CALM_SECONDS
+            end
         end
         if first_waiting(lane) then
             table.insert(turns, lane)

@@ -3,6 +3,8 @@
 
 -- After so many answers in a row for one path, the app counts as an API with a single path.
 local SINGLE_PATH_ANSWERS = 100
+-- Of a request without an answer, whose page may never be requested again.
+local FORGET_SECONDS = 600
 
 Slots = {}
 Slots.__index = Slots
@@ -46,16 +48,18 @@ function Slots:take(request, now)
 end
 
 -- A request that ends without an answer may still occupy its worker. It counts for its page until that page answers.
-function Slots:release(request)
+function Slots:release(request, now)
     if not self.holders[request] then
         return
     end
     self.free, self.holders[request] = self.free + 1, nil
     self:add_to_path(request, -1, request.is_answered and 0 or 1)
     if not request.is_answered then
+        request.released = now
         table.insert(self.unanswered, request)
     end
-    if #self.unanswered > self.count then
+    local oldest = self.unanswered[1]
+    if oldest and (#self.unanswered > self.count or now - oldest.released > FORGET_SECONDS) then
         self:add_to_path(table.remove(self.unanswered, 1), 0, -1)
     end
 end
@@ -83,13 +87,23 @@ function Slots:count_answer(request)
     end
 end
 
--- Returns the requests that have held their slots since this time, or longer.
-function Slots:held_since(time)
-    local requests = {}
-    for request, since in pairs(self.holders) do
-        if since <= time then
-            table.insert(requests, request)
+-- Gives up on the requests that have no answer yet. So each page that hangs gets one more request, and heals if it answers.
+function Slots:release_unanswered(now)
+    for request in pairs(self.holders) do
+        if not request.is_answered then
+            self:release(request, now)
         end
     end
-    return requests
+end
+
+-- Returns how many requests have held their slots since the first time, or have ended without an answer since the second.
+function Slots:count_stalled(held_since, ended_since)
+    local count = 0
+    for _, request in ipairs(self.unanswered) do
+        count = count + (request.released >= ended_since and 1 or 0)
+    end
+    for _, since in pairs(self.holders) do
+        count = count + (since <= held_since and 1 or 0)
+    end
+    return count
 end
