@@ -85,6 +85,7 @@ PROJECTS = {
     "release": ("gunicorn shop:app\nrelease: sh release.sh", FLASK | STEPS),
     "asgi": ("gunicorn shop.asgi:application -k uvicorn_worker.UvicornWorker -e FILES=/live/", DJANGO),
     "settings": ("gunicorn shop.wsgi --env DJANGO_SETTINGS_MODULE=shop.hosted", HOSTED),
+    "own module": ("gunicorn serve", HOSTED | {"serve.py": DJANGO["shop/wsgi.py"].replace(".settings", ".hosted")}),
     "dyno": ("gunicorn shop.wsgi", DJANGO | {"shop/settings.py": ON_DYNO}),
 }
 """Only the declared start has the word `live` in its answer."""

@@ -39,7 +39,7 @@ from colonnade.init.python_needs import (
 from colonnade.init.python_version import add_python
 from colonnade.init.request_limits import add_request_limits
 from colonnade.init.services import add_queue
-from colonnade.init.settings_modules import SETTINGS, settings_chain
+from colonnade.init.settings_modules import SETTINGS, settings_chain, settings_module
 from colonnade.init.site_values import database_url
 from colonnade.init.sources import DEVELOPERS, Module, named_from, read_modules
 from colonnade.init.spec_text import app_table
@@ -123,7 +123,7 @@ def _read_declared(root: Path, files: Sequence[PurePosixPath], modules: tuple[Mo
     app, start = reading.app, reading.start
     if app.framework == "Django":
         of_shell = (profile_variables(root) or {}) | (start.variables if start else {})
-        settings = of_shell.get(SETTINGS) or app.declared_settings or ""
+        settings = of_shell.get(SETTINGS) or app.declared_settings or _settings_of_target(reading)
         is_other = settings not in (django.project_settings(app), app.env[SETTINGS])
         if is_other and re.fullmatch(r"\w[\w.]{0,200}", settings) and settings_chain(root / app.path, settings):
             return _read(root, files, modules, settings=settings)
@@ -133,6 +133,14 @@ def _read_declared(root: Path, files: Sequence[PurePosixPath], modules: tuple[Mo
         if folder != app.path or not app.keys[app.start_key].startswith(f"{start.module}:"):
             return _read(root, files, modules, module=start.module) or reading
     return reading
+
+
+def _settings_of_target(reading: _Reading) -> str:
+    """Returns the default settings of the module that is started, if those of wsgi.py are others."""
+    by_name, app = {module.name: module for module in reading.modules}, reading.app
+    usual = settings_module(by_name.get(app.keys[app.start_key].partition(":")[0]))
+    started = settings_module(by_name.get(reading.start.module)) if reading.start else None
+    return started if started and started != usual and started.rpartition(".")[2] not in DEVELOPERS else ""
 
 
 def _read(

@@ -23,6 +23,9 @@ COMMON_KEYS = {
     "migrate_limit": "120",
     "maintenance": '"maintenance.html"',
     "page_cache": "true",
+    "page_cache_ignore.cookies": '["_ga*"]',
+    "page_cache_ignore.headers": '["X-Edge-Trace"]',
+    "database.schemas": '["queue"]',
     "limit_requests": "true",
     "concurrency": "16",
     "long_requests": '["/ledger/poll"]',
@@ -30,6 +33,7 @@ COMMON_KEYS = {
     "canary": "0",
     "watch": "3",
     "keep": "12",
+    "writable": '["spool"]',
     "secrets": '["TOKEN"]',
     "secret_key_length": "64",
     "processes.queue.command": '"python3 ledger.py process"',
@@ -57,7 +61,6 @@ IMAGE_KEYS = {
     "entrypoint": '"env"',
     "command": '"python3 ledger.py serve"',
     "port": "3000",
-    "writable": '["spool"]',
 }
 PLACED_KEYS = {
     "processes.queue.servers": json.dumps(CHOSEN_SERVERS),
