@@ -27,6 +27,7 @@ from colonnade.onhost.programs.keepalived.claim_aws import interface
 from colonnade.onhost.programs.keepalived.mover import HERE, MOVING, NO, SILENT, YES, YIELDED, State, after
 from colonnade.onhost.programs.keepalived.mover_settings import ONLY_READ, READABLE
 from colonnade.operations.try_mover import route_of
+from tests.lab.waiting import until
 from tests.sites import design_of, example, install_program, with_options
 
 pytestmark = pytest.mark.slow
@@ -282,3 +283,25 @@ def test_a_program_ends_with_its_essential_thread():
     )
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=120)
     assert done.returncode == 1 and "ZeroDivisionError" in done.stderr
+
+
+def test_the_installed_mover_records_its_move_and_looks_up_the_other_address(tmp_path):
+    held, proven = "127.0.0.1", tmp_path / "proven"
+    proven.mkdir()
+    program = install_program(moved_by("digitalocean"), "lb1", f"{FOLDER}/mover", tmp_path)
+    paths = f"""from colonnade.onhost.programs.keepalived import mover, proven_moves
+mover.STATE, mover.path_of, proven_moves.PROVEN = "{tmp_path}/state", lambda name: "{tmp_path}/metrics", "{proven}"
+"""
+    program.write_text(program.read_text().replace("sys.exit(", f"{paths}sys.exit("))
+    with cloud() as (double, url):
+        double.addresses.append(held)
+        claim_program(tmp_path, "digitalocean", url)
+        file = tmp_path / "settings.json"
+        file.write_text(json.dumps({**json.loads(file.read_text()), "port": 0, "addresses": {held: [], VIP: []}}))
+        with subprocess.Popen([program], env={**os.environ, "CREDENTIALS_DIRECTORY": str(tmp_path)}) as process:
+            try:
+                until((proven / held).exists, "no move was recorded", 120)
+                until(lambda: f"GET /v2/reserved_ips/{VIP}" in double.calls, "nothing was looked up", 120)
+            finally:
+                process.kill()
+    assert double.targets == {held: 2}

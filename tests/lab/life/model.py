@@ -38,6 +38,8 @@ SITE_SETTINGS = {
     "postgres.settings.work_mem": ('"4MB"', '"8MB"'),
     "postgres.settings.max_locks_per_transaction": ("64", "128"),
     "cache.max_memory": ('"256mb"', '"384mb"'),
+    "ssh.port": ("22", "[22, 2222]"),
+    "firewall.vpn": ("[]", '["51820/udp"]'),
     "web.compress": ("true", "false"),
     "access.crawlers.deny_agents": ('["ExampleBot"]', '["OtherBot"]'),
 }
