@@ -4,6 +4,9 @@ from time import sleep
 
 import pytest
 
+from colonnade.components.local_proxy.api import SOCKET
+from colonnade.onhost.programs.app.primary_changes import Primary
+from colonnade.onhost.programs.app.watch_processes import read_servers
 from tests.lua.proxy import POOLS, PRIMARY, REPLICAS, until
 
 pytestmark = pytest.mark.lab
@@ -78,3 +81,17 @@ def test_pgbouncer_connects_anew_only_if_it_has_a_connection_for_reads_also_to_t
     assert proxy.reconnects == []
     proxy.members["b"].role = "replica"
     until(lambda: proxy.reconnects == ["replicas"], "PgBouncer moves its reads back to the replica")
+
+
+def test_the_watcher_of_processes_sees_a_new_primary(proxy):
+    primary = Primary()
+
+    def sees(name):
+        primary.see(read_servers(f"{proxy.folder}{SOCKET}", ["primary"])["primary"], "", 7)
+        return primary.server == name
+
+    until(lambda: sees("a"), "the first primary")
+    assert primary.returned_at == 0
+    proxy.members["a"].role, proxy.members["b"].role = "replica", "primary"
+    until(lambda: sees("b"), "the next primary")
+    assert primary.returned_at == 7

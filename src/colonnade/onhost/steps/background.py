@@ -12,6 +12,7 @@ from collections.abc import Iterable
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.systemd import shown_by_systemd
 from colonnade.onhost.lib.unit_names import SUFFIXES, AppUnit, first_name, parse_unit
 from colonnade.onhost.steps import app_units
 from colonnade.onhost.steps.app_settings import index_of
@@ -88,7 +89,9 @@ def write_process(app: str, generation: Generation, unit: str, after: Iterable[s
 def replace_instances(app: str, units: Iterable[str]) -> None:
     """Gives running instances successors of their own generation, which work while those instances finish."""
     recorded, replaced, successors = processes_of(app), list[str](), list[str]()
-    for unit in app_units.at_work([unit for unit in units if unit in recorded]):
+    states = shown_by_systemd([unit for unit in units if unit in recorded], "ActiveState")
+    # An instance that a command is stopping gets no successor.
+    for unit in [unit for unit, state in states.items() if state.get("ActiveState") == "active"]:
         generation, parts = recorded[unit], parse_unit(unit)
         if not index_of(app, generation.settings)["processes"][parts.name]["overlap"]:
             run(["systemctl", "try-restart", "--no-block", unit])

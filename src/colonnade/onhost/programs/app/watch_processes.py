@@ -7,7 +7,6 @@ import os
 import subprocess
 import time
 from collections.abc import Iterator
-from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
@@ -86,13 +85,11 @@ class ProcessWatcher:
             (self.database, "primary", "/run/postgresql/.s.PGSQL.5432"),
             (self.cache, f"cache-{self.app}", f"/run/valkey-{self.app}"),
         )
+        servers = read_servers(self.proxy_socket, [backend for _, backend, _ in backends])
         for primary, backend, made_at_start in backends:
-            rows, start = [], ""
-            with suppress(OSError):
-                answer = ask_haproxy(self.proxy_socket, f"show stat {backend} 4 -1", PROXY_ANSWERS)
-                rows = [row for row in csv.DictReader(answer.splitlines()) if row.get("check_status") is not None]
-                # The only server is checked so seldom that a restart can pass between two checks.
-                start = _inode(made_at_start) if len(rows) == 1 else ""
+            rows = servers.get(backend, [])
+            # The only server is checked so seldom that a restart can pass between two checks.
+            start = _inode(made_at_start) if len(rows) == 1 else ""
             # A restart of the proxy ends all connections too.
             start += _inode(os.path.dirname(self.proxy_socket))
             primary.see(rows, start, now)
@@ -129,6 +126,21 @@ class ProcessWatcher:
         by_name = {first_name(instance.unit): not health.failures for instance, health in self.healths.items()}
         for name, is_healthy in by_name.items():
             yield Sample("colonnade_process_healthy", is_healthy, {"app": self.app, "name": name})
+
+
+def read_servers(proxy_socket: str, backends: list[str]) -> dict[str, list[dict[str, str]]]:
+    """Returns the proxy's row for each server of these backends, or nothing if the proxy does not answer."""
+
+    def rows(selection: str) -> list[dict[str, str]]:
+        answer = ask_haproxy(proxy_socket, f"show stat {selection} -1", PROXY_ANSWERS)
+        return list(csv.DictReader(answer.splitlines(), restval=""))
+
+    try:
+        # A backend's name would select the frontend of that name.
+        numbers = {row["# pxname"]: row["iid"] for row in rows("-1 2")}
+        return {backend: rows(f"{numbers[backend]} 4") for backend in backends if backend in numbers}
+    except OSError:
+        return {}
 
 
 def _inode(path: str) -> str:
