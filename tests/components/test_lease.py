@@ -134,7 +134,9 @@ def test_of_two_servers_that_take_a_lease_at_once_only_one_gets_it(site):
 @pytest.mark.parametrize(("server", "second"), [("b", 0), ("a", HANDOVER + 1)])
 def test_a_released_lease_is_free_first_for_its_last_server_and_then_held_again(site, server, second):
     site.b.release()
-    assert Lease("bot", server).acquire() == second
+    lease = Lease("bot", server)
+    assert lease.acquire() == second
+    assert lease.is_resumed == (server == "b")
     assert site.a.acquire() == second + EXPIRY
 
 

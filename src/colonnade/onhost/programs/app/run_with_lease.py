@@ -19,6 +19,7 @@ from colonnade.onhost.lib.own_files import read_sql
 from colonnade.onhost.lib.systemd import notify
 from colonnade.onhost.programs.app.job_runs import run_transaction
 from colonnade.onhost.programs.app.kill_timer import KillTimer, now
+from colonnade.onhost.programs.app.state_folder import state_options
 from colonnade.onhost.steps.transient import with_sizes_in_bytes
 
 # Seconds. TERM outlasts a failover of the database, which takes 26 s at most.
@@ -54,6 +55,8 @@ class Lease:
     token: str = field(default_factory=lambda: os.urandom(16).hex())
     era: str = ""
     error: str = ""
+    is_resumed: bool = False
+    """This server was the last holder too, and has seen its program end."""
 
     def acquire(self) -> float:
         """Waits until this server holds the lease. Returns the moment from which its term counts."""
@@ -65,6 +68,7 @@ class Lease:
             if row and now() - since >= self.waiting_time(row):
                 began, taken = now(), self.query(TAKE, holder=row.holder, renewals=row.renewals)
                 if taken and (taken.holder, taken.era) == (self.token, row.era):
+                    self.is_resumed = self.waiting_time(row) == 0
                     return began
             time.sleep(INTERVAL)
 
@@ -120,7 +124,7 @@ def main(process: str, server: str, unit: str, *arguments: str) -> int:
     threading.Thread(target=lease.keep, args=(timer,), daemon=True).start()
     print(f"{process}: {server} holds its lease", flush=True)
     notify("STATUS=running")
-    status = run(unit, arguments)
+    status = run(unit, (*state_options(unit, is_current=lease.is_resumed), *arguments))
     # systemd-run can also end before its unit.
     if stop(unit):
         lease.release()
