@@ -27,6 +27,7 @@ NEEDS = {
     "APP.servers": "APP.disk",
     "APP.concurrency APP.long_requests": "APP.limit_requests",
     "APP.static_url": "APP.static",
+    "APP.drill.done": "APP.drill.write APP.drill.body",
     "APP.drill.write": "APP.drill.body",
     "APP.uploads.public": "APP.uploads.url",
     "APP.uploads.bucket": "APP.uploads.access_key APP.uploads.secret_key",

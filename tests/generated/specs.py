@@ -154,7 +154,16 @@ def _app(random, features, label, name):
     if "server" in app:
         app["server"] = "uvicorn" if "asgi" in app else "gunicorn"
     for table in (app, app.get("drill", {})):
-        for key in table.keys() & {"health", "warm", "custom_domains", "static_url", "read", "write", "session"}:
+        for key in table.keys() & {
+            "health",
+            "warm",
+            "custom_domains",
+            "static_url",
+            "read",
+            "write",
+            "done",
+            "session",
+        }:
             pages = table[key] if isinstance(table[key], list) else [table[key]]
             pages = [app.get("prefix", "") + page for page in pages]
             table[key] = pages if isinstance(table[key], list) else pages[0]

@@ -31,6 +31,7 @@ from colonnade.drill.status_watch import fully_redundant, has_recovered
 from colonnade.drill.streams.connections import held, open_connections
 from colonnade.drill.target import DrillTarget
 from colonnade.drill.workload import READ_BACK, WORKLOADS, Workload, bulk
+from colonnade.drill.workload.app_work import check_work
 from colonnade.drill.workload.context import Context
 from colonnade.drill.workload.copies import read_copies
 from colonnade.drill.workload.files import written_files
@@ -74,6 +75,7 @@ class DrillRun:
         try:
             async with self._connections(own_findings):
                 own_findings.append(await self._under_load())
+            own_findings.append(await check_work(self.target, self.recorder.operations, self.log))
         except Exception as crash:
             _unless_cancelled(crash)
             error = "; ".join(reasons(crash))

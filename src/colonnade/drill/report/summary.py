@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 
+from colonnade.drill.checker.work import is_unchecked
 from colonnade.drill.history import Injection
 from colonnade.drill.judgement.outcome import Campaign, Series, Spread
 from colonnade.drill.judgement.verdict import ORDER, Finding, Verdict
@@ -29,8 +30,11 @@ def broken(injections: Iterable[Injection]) -> str:
 
 
 def is_tally(finding: Finding) -> bool:
-    """Requests that failed are counted by a checker and judged by the budget: its own pass means nothing."""
-    return finding.checker == "http" and finding.verdict is Verdict.PASS
+    """Requests that failed are counted by a checker and judged by the budget: its own pass means nothing.
+
+    The same holds for the note that the app's own work was not checked.
+    """
+    return is_unchecked(finding) or (finding.checker == "http" and finding.verdict is Verdict.PASS)
 
 
 def verdict_of(campaign: Campaign) -> str:

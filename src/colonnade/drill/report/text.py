@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 
+from colonnade.drill.checker.work import is_unchecked
 from colonnade.drill.judgement.outcome import Campaign, Series, Spread
 from colonnade.drill.judgement.verdict import Finding, Verdict
 from colonnade.drill.report import formatting as words
@@ -78,7 +79,9 @@ def _notable_findings(series: Series) -> Iterable[str]:
         findings = [
             finding
             for finding in findings
-            if finding.verdict is not Verdict.PASS or (summary.is_tally(finding) and finding.examples)
+            if finding.verdict is not Verdict.PASS
+            or (summary.is_tally(finding) and finding.examples)
+            or is_unchecked(finding)
         ]
     for line, examples in dict.fromkeys((_finding(finding), _examples(finding)) for finding in findings):
         yield line

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 
 from colonnade.spec.checks.problems import Problem
 from colonnade.spec.tables.apps import AppTable
+from colonnade.spec.tables.values import URL_PATH
 
 OWN = "/-"
 """Where the site's own pages begin: nginx's health page."""
@@ -17,6 +19,7 @@ def problems(apps: Mapping[str, AppTable], domain: str) -> Iterator[Problem]:
     for name, app in apps.items():
         yield from _reserved_prefix_problems(name, app)
         yield from _pages(name, app)
+        yield from _done_page(name, app)
         yield from _list_problems(name, app)
         if app.private:
             yield from _private_problems(name, app)
@@ -46,11 +49,21 @@ def _reserved_prefix_problems(name: str, app: AppTable) -> Iterator[Problem]:
 
 def _pages(name: str, app: AppTable) -> Iterator[Problem]:
     """Pages for which visitors would come to another app."""
-    drill = ((("drill", key), getattr(app.drill, key)) for key in ("read", "write", "session"))
+    drill = ((("drill", key), getattr(app.drill, key)) for key in ("read", "write", "done", "session"))
     for keys, page in ((("health",), app.health), *((("warm",), page) for page in app.warm), *drill):
         if page and not _below(app.prefix, page):
             hint = f"name a page that begins with {app.prefix}: the prefix is not stripped"
             yield Problem(("apps", name, *keys), f"{page} is not below the app's prefix {app.prefix}", hint)
+
+
+def _done_page(name: str, app: AppTable) -> Iterator[Problem]:
+    keys, page = ("apps", name, "drill", "done"), app.drill.done
+    if page is None:
+        return
+    if "{key}" not in page or not re.fullmatch(URL_PATH, page.replace("{key}", "")):
+        yield Problem(keys, "expected a path with {key}", 'write it like "/done/{key}"')
+    elif not app.drill.write or "{key}" not in app.drill.body:
+        yield Problem(keys, "drills would send the app no key to ask about", "set write, and a body with {key}")
 
 
 def _list_problems(name: str, app: AppTable) -> Iterator[Problem]:

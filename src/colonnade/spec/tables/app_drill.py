@@ -7,6 +7,7 @@ from pydantic import Field
 from colonnade.components.shared.spec_table import Table
 from colonnade.spec.tables.values import (
     URL_PATH,
+    Line,
     Text,
 )
 
@@ -28,6 +29,12 @@ class DrillTable(Table):
         default="",
         examples=['{"key": "{key}", "name": "drill"}'],
         description="The JSON that drills post to `write`. `{key}` in the JSON becomes a new UUID for each request.",
+    )
+    done: Line | None = Field(
+        default=None,
+        examples=["/done/{key}"],
+        description="The path of a page that answers with 200 once the work for `{key}` is done, and with 404 until "
+        "then. After a fault, drills ask it about each write that the app has accepted.",
     )
     session: str | None = Field(
         default=None,
