@@ -22,6 +22,7 @@ from colonnade.observe.app_outages import AppOutage, describe_outage, troubled_a
 from colonnade.observe.connections import Connection, read_connections
 from colonnade.observe.prometheus import Alert
 from colonnade.observe.status import DEGRADED, DOWN, SERVING, SiteStatus
+from colonnade.observe.stuck_work import with_stuck_work
 from colonnade.observe.visitors import WINDOW, Visitors, judge_visitors
 from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.visitor_results import Results, read_results
@@ -44,7 +45,7 @@ class StatusReport:
     """By the app's name in the spec. Empty if no web server has answered."""
     outages: tuple[AppOutage, ...] = ()
     alerts: tuple[Alert, ...] | None = None
-    """None if no monitor has answered. Alerts outlast their causes, so they do not change the verdict."""
+    """None if no monitor has answered. Most alerts outlast their causes, so they do not change the verdict."""
     unfinished: tuple[Unfinished, ...] = ()
 
 
@@ -80,7 +81,9 @@ async def _read_health(session: Session, fleet: Fleet) -> StatusReport:
         for answer in await _ask_role(site, fleet, status, Role.DB, read_connections):
             connections += answer
     outages = tuple(describe_outage(site, status, app, failing, connections) for app, failing in troubled.items())
-    return StatusReport(with_outages(status, outages), visitors, outages, _merged(alerts))
+    return StatusReport(
+        with_stuck_work(with_outages(status, outages), _merged(alerts) or ()), visitors, outages, _merged(alerts)
+    )
 
 
 def outage_findings(site: Site, report: StatusReport) -> list[Finding]:
