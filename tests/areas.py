@@ -273,6 +273,12 @@ AREAS = {
         _in("operations/deploy", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes compose_readings"),
         "operations/deploy/build init cli/init",
     ),
+    "recipes-queues": Area(
+        _in("lab/queues", "libraries"),
+        "init/schedulers init/workers components/app/process_index onhost/programs/app/watch_processes "
+        "onhost/programs/app/primary_changes onhost/programs/app/replace_process onhost/programs/app/state_folder "
+        "drill/checker/work drill/workload/app_work observe/stuck_work",
+    ),
     "recipes-uploads": Area(
         _in("lab", "recipes_with_uploads"),
         "operations/deploy/build/static_files onhost/steps/collect onhost/lib/opened_files "
