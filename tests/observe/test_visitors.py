@@ -118,8 +118,9 @@ def test_workers_that_do_not_answer_are_named_without_any_visitor():
     assert status_of([], servers=before_first_deploy) == before_first_deploy
 
 
-def test_the_app_is_not_blamed_for_a_lost_database():
-    servers = everywhere_down("patroni")
+@pytest.mark.parametrize("component", ["patroni", "valkey"])
+def test_the_app_is_not_blamed_for_a_lost_database_or_cache(component):
+    servers = everywhere_down(component)
     assert status_of(DEAD, servers=servers).reasons[:-1] == servers.reasons
 
 

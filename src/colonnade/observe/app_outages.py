@@ -39,7 +39,7 @@ def troubled_apps(site: Site, status: SiteStatus, visitors: Mapping[str, Visitor
     troubled = {}
     for app in site.apps:
         failing = visitors[app.spec_name].failing if visitors else None
-        is_silent = status.verdict == DOWN and _no_worker_answers(app, status) and _servers_serve(status)
+        is_silent = status.verdict == DOWN and _no_worker_answers(app, status) and _servers_serve(app, status)
         if (failing or is_silent) and app.name not in status.planned.maintenance:
             troubled[app] = failing
     return troubled
@@ -53,7 +53,9 @@ def describe_outage(
     if not failing:
         return AppOutage(app.spec_name, "no worker answers", cause, command, is_total=True)
     # Without the front page, these may be the requests of one crawler for one broken page.
-    is_total = failing.share >= NEARLY_ALL and f"GET {app.prefix.rstrip('/')}/" in failing.paths
+    has_front_page = f"GET {app.prefix.rstrip('/')}/" in failing.paths
+    # A site is meant to serve without an app that has a disk.
+    is_total = failing.share >= NEARLY_ALL and has_front_page and not app.disk
     # Visitors choose the paths, and must not steer a terminal.
     paths = [path if path.isprintable() else ascii(path) for path in failing.paths]
     return AppOutage(app.spec_name, f"{failing}: {first_few(paths, MOST_PATHS)}", cause, command, is_total)
@@ -79,7 +81,7 @@ def _likely_cause(site: Site, status: SiteStatus, app: App, connections: Sequenc
     """Returns the cause and the command. A lock comes before full connections, which follow from it."""
     option = f" --app {app.spec_name}" if len(site.apps) > 1 else ""
     errors = f"colonnade logs{option} --level error"
-    if not _servers_serve(status):
+    if not _servers_serve(app, status):
         return "", "colonnade status"
     if holder := lock_holder(connections, LONG):
         who = f"process {holder.pid} ({holder.unit or holder.role}, {holder.state} for {holder.seconds:.0f} s)"
@@ -102,8 +104,9 @@ def _no_worker_answers(app: App, status: SiteStatus) -> bool:
     return bool(workers) and not any(worker.status is Status.OK for worker in workers)
 
 
-def _servers_serve(status: SiteStatus) -> bool:
-    """Returns whether no tier beside the workers is known to have failed."""
-    tiers = [tier for tier in status.tiers if tier.essential and tier.name != "app"]
+def _servers_serve(app: App, status: SiteStatus) -> bool:
+    """Returns whether no tier that the app's workers need is known to have failed."""
+    also_needed = ("cache", f"{app.spec_name}.disk")
+    tiers = [tier for tier in status.tiers if (tier.essential or tier.name in also_needed) and tier.name != "app"]
     has_primary = bool(primaries(status.servers, "patroni")) or may_have_primary(status.servers, "patroni", "")
     return has_primary and all(tier.serving or tier.is_unknown for tier in tiers)
