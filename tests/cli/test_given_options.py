@@ -7,11 +7,13 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from colonnade import cli
 from colonnade.cli.common.given_options import COMMAND, given, remember, verb_first, with_given_options
+from colonnade.cli.common.session import terminal
 
 
 @pytest.mark.parametrize(
@@ -92,6 +94,13 @@ def test_a_hint_in_a_terminal_starts_the_same_program(options, tmp_path, monkeyp
     monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
     remember(["lab", "up"])
     assert with_given_options("colonnade apply") == with_given_options(hint) == hint
+
+
+def test_a_note_during_an_apply_repeats_them(options, capsys):
+    remember(["lab", "up"])
+    with terminal().apply_progress(SimpleNamespace(changes=())) as progress:
+        progress.note("it stays behind until: colonnade apply")
+    assert "until: colonnade apply -e lab\n" in capsys.readouterr().err
 
 
 def test_no_verb_prints_a_command_without_them() -> None:

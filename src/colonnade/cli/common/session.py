@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import json
 import os
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -13,7 +16,8 @@ from colonnade.cli.output.apply_progress import ApplyProgress
 from colonnade.cli.output.live_area import print_progress
 from colonnade.cli.output.plan import as_text, summary
 from colonnade.cli.output.transfer_progress import TransferTable
-from colonnade.model.progress import WaitLine
+from colonnade.model.plan import Plan
+from colonnade.model.progress import Progress, WaitLine
 from colonnade.operations.operator import Operator
 from colonnade.operations.own_addresses import require_own_addresses
 from colonnade.operations.session import Session, load_session
@@ -46,9 +50,19 @@ def terminal() -> Operator:
         choose=choose,
         show_plan=lambda preview: log(as_text(preview.site, preview.plan, preview.seconds, preview.servers)),
         show_summary=lambda plan: log(summary(plan)),
-        apply_progress=ApplyProgress,
+        apply_progress=_apply_progress,
         transfer_progress=TransferTable,
     )
+
+
+@contextmanager
+def _apply_progress(plan: Plan) -> Iterator[Progress]:
+    with ApplyProgress(plan) as progress:
+        yield replace(progress, note=lambda text: progress.note(_for_this_site(text)))
+
+
+def _for_this_site(text: str) -> str:
+    return text if isinstance(text, WaitLine) else with_given_options(text)
 
 
 def lower_priority(session: Session) -> None:
@@ -59,7 +73,7 @@ def lower_priority(session: Session) -> None:
 
 def log(text: str) -> None:
     """Progress and remarks go to standard error; data alone goes to standard output."""
-    print_progress(text if isinstance(text, WaitLine) else with_given_options(text))
+    print_progress(_for_this_site(text))
 
 
 def print_json(document: Any, *, ensure_ascii: bool = False) -> None:
