@@ -47,6 +47,7 @@ UNITS = {
         colonnade-backup.timer colonnade-backup-watch.timer colonnade-backup-verification.timer
         colonnade-canary.service colonnade-access-log.timer colonnade-reserved-blocks.service
         colonnade-undrain.service colonnade-heal.service colonnade-access-log-sync.service
+        colonnade-live-record-watch.service colonnade-hung-worker-watch.service
         colonnade-corruption.service colonnade-lost-clients.service colonnade-ballast.timer
         colonnade-statements.service colonnade-events.service colonnade-cache-guard@web.service
         colonnade-scheduled-job-metrics@web.timer colonnade-standby.service colonnade-custom-domains.service""",

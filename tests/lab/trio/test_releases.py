@@ -63,7 +63,8 @@ def visitors(site):
 
 
 def running(site, server):
-    return on(site, server, "systemctl list-units --plain --no-legend --state=active 'colonnade-web*@*'").splitlines()
+    command = "systemctl list-units --plain --no-legend --state=active,deactivating 'colonnade-web*@*'"
+    return on(site, server, command).splitlines()
 
 
 def test_a_release_that_breaks_one_page_goes_back(trio, write_page):
@@ -108,7 +109,8 @@ def test_a_server_that_has_missed_a_hotfix_runs_nothing_until_apply(trio, write_
         until(lambda: len(running(trio, "c")) > 1, "c does not serve although no other server answers", 60)
         for server in "ab":
             on(trio, server, f"systemctl start {WATCH}")
-        until(lambda: not running(trio, "c"), "c goes on serving", 60)
+        # systemd would kill a worker that misses its signal after 30 s.
+        until(lambda: not running(trio, "c"), "c goes on serving", 28)
 
         with visitors(trio) as answers:
             print(trio.run("apply", "-e", "lab", "--yes").stderr)

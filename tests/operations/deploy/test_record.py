@@ -9,13 +9,18 @@ from datetime import UTC, datetime
 import pytest
 
 from colonnade.cli.output.releases import as_document, listed
+from colonnade.components.app.record_watch import read_missed
 from colonnade.errors import UserError
+from colonnade.model.probe import Output, Reading
 from colonnade.onhost.lib.live_record import Report, behind, live_value
-from colonnade.onhost.steps import release
+from colonnade.onhost.steps import pausing, release
 from colonnade.operations.deploy.release_terms import Fit, Term, fit_release, terms_of
+from colonnade.operations.deploy.run_command import healthy_server
 from colonnade.operations.restore.restore_releases import Choice, changed_since
 from tests.operations.deploy.absent_site import apply, deploy, look, note, releases_running, survey, without
 from tests.operations.deploy.interrupted_site import make_site
+from tests.readings import all_well
+from tests.sites import example
 
 BLUE = (("COLOR", "blue"),)
 IRREVERSIBLE = "colonnade: irreversible\n"
@@ -183,3 +188,31 @@ def test_a_short_history_keeps_the_lines_that_are_in_force(site, monkeypatch):
         for version in "234":
             deploy(site, version)
     assert "new settings" in note(site, "a")
+
+
+def test_the_end_of_maintenance_waits_for_no_process_of_a_server_that_is_behind(site):
+    miss_a_hotfix(site)
+    site.world.run("a", pausing.pause, "web")
+    assert site.world.run("a", pausing.resume, "web") is None
+    assert site.running("a") == {}
+
+
+@pytest.mark.parametrize(("app", "chosen"), [("web", "b"), ("api", "a")])
+def test_a_command_does_not_run_on_a_server_that_is_behind_with_its_app(app, chosen):
+    trio = example("trio")
+    readings = all_well(trio)
+    readings["a"] += (Reading("app", "changes", *read_missed(app, Output(0, "has missed new settings"))),)
+    assert healthy_server(trio.apps[0], readings) == chosen
+
+
+def test_an_old_worker_that_ignores_sigterm_is_killed_at_the_next_look(site):
+    deploy(site, "1")
+    machine = site.world.machines["a"]
+    (machine.root / "current/app/sick").touch()
+    machine.busy = True
+    with without(site, "a"):
+        deploy(site, "2")
+    assert machine.killed == []
+    look(site)
+    assert machine.killed == ["colonnade-web@1.service", "colonnade-web@2.service"]
+    assert machine.state("colonnade-web-queue@1.service") == "deactivating"

@@ -106,14 +106,15 @@ def healthy_server(app: App, readings: Readings) -> str:
     """Returns the first server whose workers of the app all answer, or that answers and is meant to have none.
 
     Otherwise returns the first server that has a release: the command may be the repair. Raises UserError if none has.
+    A server that is behind is never chosen.
     """
-    for name, server_readings in readings.items():
+    current = {name: there for name, there in readings.items() if not _is_behind(app, there)}
+    for name, server_readings in current.items():
         workers = _of_workers(app, server_readings)
         if workers and all(reading.status is Status.OK for reading in workers):
             return name
-    for name, server_readings in readings.items():
-        is_behind = any("behind" in reading.facts.details for reading in server_readings)
-        if not is_behind and any(reading.facts.release for reading in _of_workers(app, server_readings)):
+    for name, server_readings in current.items():
+        if any(reading.facts.release for reading in _of_workers(app, server_readings)):
             return name
     seen_as = "; ".join(f"{name}: {_best_status(server_readings)}" for name, server_readings in readings.items())
     hint = "see colonnade status; --on SERVER uses one anyway"
@@ -131,6 +132,10 @@ async def find_healthy_server(app: App, look: Callable[[], Awaitable[Readings]],
             if not any(reading.is_late for own in readings.values() for reading in _of_workers(app, own)):
                 raise
             await wait.pause_or_raise(error, reason="no app server has answered in time")
+
+
+def _is_behind(app: App, readings: Iterable[Reading]) -> bool:
+    return any(reading.facts.app == app.name and "behind" in reading.facts.details for reading in readings)
 
 
 def _of_workers(app: App, readings: Iterable[Reading]) -> list[Reading]:

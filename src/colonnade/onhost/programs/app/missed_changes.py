@@ -7,10 +7,11 @@ import os
 from collections.abc import Collection, Mapping
 from typing import NamedTuple
 
+from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import remove, write_atomically
 from colonnade.onhost.lib.live_record import RELEASE, SETTINGS, Report, behind, live_value, report_of, settings_digest
 from colonnade.onhost.lib.systemd import notice, warn
-from colonnade.onhost.lib.unit_names import parse_unit
+from colonnade.onhost.lib.unit_names import is_worker, parse_unit
 from colonnade.onhost.steps import app_units
 from colonnade.onhost.steps.app_settings import index_of, live_name
 from colonnade.onhost.steps.held import current_hold_mark, hold_mark, is_held, missed_note, web_mark
@@ -82,11 +83,17 @@ def follow_record(app: str, others: Mapping[str, Standing], serving: Collection[
 
 
 def _hold(app: str, missed: str) -> None:
-    if not is_held(app):
+    was_held = is_held(app)
+    if not was_held:
         warn(f"{app} does not run here, because this server has missed {missed}: colonnade apply")
         for mark in (web_mark(app), current_hold_mark(app)):
             write_atomically(mark, b"", durable=False)
-    app_units.ask_to_stop(app_units.at_work(_current_units(app)))
+    running = app_units.at_work(_current_units(app))
+    app_units.ask_to_stop(running)
+    workers = [unit for unit in running if is_worker(app, unit)]
+    if was_held and workers:
+        # They are not drained. A worker that has missed SIGTERM during its start would serve for all of its `drain`.
+        run(["systemctl", "kill", "--signal=SIGKILL", *workers])
 
 
 def _end_hold(app: str) -> None:
