@@ -27,7 +27,7 @@ UNITS = "/etc/systemd/system"
 HANG_DETECTOR_SERVICE = "colonnade-canary.service"
 FAILOVER_SERVICE = "colonnade-failover.service"
 HEAL_SERVICE = "colonnade-heal.service"
-LOST_CLIENTS_SERVICE = "colonnade-lost-clients.service"
+LOST_CLIENTS_SERVICE = "colonnade-lost-client-watch.service"
 BOOT_SERVICE = "colonnade-failover-boot.service"
 
 
