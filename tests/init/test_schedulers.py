@@ -34,6 +34,8 @@ def single_commands(app):
         ({"Procfile": "worker: celery -A wiki worker -B -Q mail -S a:B"}, f"{BEAT} {KEPT} -S a:B"),
         ({"Procfile": f"worker: celery -A wiki worker --beat\nticks: {BEAT}"}, f"{BEAT} {KEPT}"),
         ({"Procfile": "worker: sh -c 'celery -A wiki worker -B'"}, "sh -c 'celery -A wiki worker -B'"),
+        ({"Procfile": "worker_beat: celery -A wiki worker -EB -Q beat -S a.beat:B"}, f"{BEAT} {KEPT} -S a.beat:B"),
+        ({"Procfile": "ticks: celery -A worker beat"}, f"celery -A worker beat {KEPT}"),
         ({"supervisord.conf": f"[program:ticks]\ncommand={BEAT}\nnumprocs=2"}, f"{BEAT} {KEPT}"),
         ({"uwsgi.ini": f"[uwsgi]\nattach-daemon = {BEAT}"}, f"{BEAT} {KEPT}"),
         ({"fly.toml": f"[processes]\nticks = '{BEAT}'"}, f"{BEAT} {KEPT}"),

@@ -10,7 +10,7 @@ from colonnade.init import questions
 from colonnade.init.account import Entry
 from colonnade.init.found_app import FoundApp
 from colonnade.init.process_options import NOTHING, Declared, add_options
-from colonnade.init.schedulers import is_one_pass, is_scheduler
+from colonnade.init.schedulers import BEAT, is_one_pass, is_scheduler
 from colonnade.init.start_scripts import command_behind
 
 DESTRUCTIVE = re.compile(
@@ -180,6 +180,8 @@ def _drop_suggested(app: FoundApp, name: str, command: str) -> None:
 
 def _worker(name: str, command: str) -> str:
     """Returns a word for the library and the part of it that a process runs, or nothing."""
+    if BEAT.search(command):
+        return "beat"
     if match := WORKER.search(command):
         return match[0].replace(" ", "")
     # Behind a script, only a name shows it.

@@ -13,7 +13,7 @@ SCHEDULER = re.compile(
 ONE_PASS = re.compile(r"schedule:run|\bruncrons\b|\bcron\.php\b|\bcron event run\b")
 """Commands that do what is due, and end. Cron starts them each minute."""
 LOOP = re.compile(r"\b(?:while|until) ")
-BEAT = re.compile(r"\bcelery\b[^;&|]*? beat(?![\w.-])")
+BEAT = re.compile(r"\bcelery\b(?:(?! worker -)[^;&|])*? beat(?![\w.-])")
 CELERY_WORKER = re.compile(r"\bcelery\b[^;&|]*? worker(?![\w.-])")
 EMBEDDED_BEAT = re.compile(r" (?:--beat|-(E?)B(E?))(?![\w-])")
 OF_BEAT = re.compile(r" (?:-[AbsSl]|--(?:app|broker|config|workdir|schedule|scheduler|loglevel))[ =]\S+")
@@ -28,6 +28,8 @@ BY_THE_CLOCK = re.compile(r"schedule:|crond|supercronic|periodiq|rq-?scheduler|c
 
 def is_scheduler(name: str, command: str) -> bool:
     """Returns whether a process's name or command says that it schedules. Options and names of queues do not count."""
+    if CELERY_WORKER.search(command) and not BEAT.search(command):
+        return has_embedded_beat(command)
     words = re.sub(r" (?:-Q|-q|--queues?|--schedule)[ =]\S+| --\S+", "", f"{name} {command}")
     return bool(SCHEDULER.search(words.lower()))
 
