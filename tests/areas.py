@@ -113,7 +113,7 @@ AREAS = {
         "onhost/programs/pgbackrest/watch operations/backup/making operations/make_room",
     ),
     "copies": Area(
-        _in("operations/dumps", "whole_dumps whole_follow vacuum_alerts")
+        _in("operations/dumps", "other_machine whole_dumps whole_follow vacuum_alerts")
         + _in("lab/backups", "dumps old_transactions"),
         "onhost/programs/databases/read_dump components/databases/alerts operations/dumps cli/db",
     ),
@@ -197,6 +197,9 @@ AREAS = {
     "leases": Area(_in("components", "lease"), "onhost/programs/app/*lease"),
     "life-apps": Area(_in("lab/life", "apps")),
     "life-data": Area(_in("operations/uploads", "mounts") + _in("lab/life", "data"), "operations/opening"),
+    "life-resets": Area(
+        _in("lab/life", "resets resets_of_three"), "operations/restore/new_archive operations/restore/one_app"
+    ),
     "life-servers": Area(_in("lab/life", "servers")),
     "lua": Area(
         "lua",
@@ -256,7 +259,7 @@ AREAS = {
     ),
     "programs": Area("lab/programs", "components/databases onhost/programs/databases/apply_roles"),
     "promotion": Area(
-        _in("daemons", "promotion pool query_watch tools sockets")
+        _in("daemons", "etcd_member promotion pool query_watch tools sockets")
         + _in("lab/healing", "hang_detector failover former_primary")
         + _in("lab", "hang_detector_disk"),
         "onhost/programs/patroni/before_promotion onhost/lib/patroni onhost/lib/etcd onhost/lib/https "
@@ -292,8 +295,9 @@ AREAS = {
     ),
     "renaming": Area("lab/renaming", "apply/stored_data */delete_data operations/unused_data spec/checks/app_names"),
     "restores": Area(
-        _in("operations/restore", "programs"),
-        "onhost/steps/choose_backup onhost/programs/pgbackrest operations/backup/server_programs",
+        _in("operations/restore", "programs reset_disk last_copy one_app") + _in("daemons", "replacement"),
+        "onhost/steps/choose_backup onhost/programs/pgbackrest operations/backup/server_programs "
+        "onhost/lib/void_backups onhost/steps/kept_data",
     ),
     "rules": Area(_in("golden", "rules receivers test_alert"), "components/*/alerts.py components/prometheus"),
     "scaling": Area(

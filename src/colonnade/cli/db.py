@@ -19,6 +19,7 @@ from colonnade.operations.dumps import copy_data
 from colonnade.operations.dumps import dumps as operation
 from colonnade.operations.dumps.sources import source_of
 from colonnade.operations.make_room import make_room
+from colonnade.operations.restore.beside import export_beside
 from colonnade.spec.environments import PRODUCTION
 
 SourceArgument = Annotated[
@@ -83,17 +84,34 @@ def follow_database(
 def export_database(
     target: TargetArgument,
     app: AppOption = None,
+    beside: Annotated[
+        bool, typer.Option("--beside", help="from the copy that `colonnade restore --beside` has made")
+    ] = False,
+    tables: Annotated[
+        list[str] | None,
+        typer.Option("--table", metavar="NAME", help="with --beside: only this table; may be repeated"),
+    ] = None,
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
 ) -> None:
     """Save an app's database to a file, from a replica if that has all rows."""
+    if tables and not beside:
+        hint = "colonnade restore --to TIME --beside, and add --beside here"
+        raise UserError("--table", "expected with --beside", hint, exit_code=Exit.USAGE)
     if target.exists():
         raise UserError(str(target), "exists already", "name another file", exit_code=Exit.USAGE)
     if not (folder := target.parent).is_dir():
         raise UserError(str(folder), "there is no such folder", f"mkdir -p {folder}", exit_code=Exit.USAGE)
     session = open_session(file, environment)
-    asyncio.run(operation.export_database(session, selected_app(session.site, app), target))
+    chosen = selected_app(session.site, app)
+    if beside:
+        asyncio.run(export_beside(session, chosen, tables or (), target))
+    else:
+        asyncio.run(operation.export_database(session, chosen, target))
     print(f"{target}: {volume(target.stat().st_size)}")
+    if tables:
+        load = f"pg_restore -1 -O -f - {shlex.quote(str(target))} | colonnade psql --app {chosen.spec_name}"
+        log(f"`db import` would replace the whole database by this file. To add a table that was dropped: {load}")
 
 
 @app.command("copy")

@@ -19,10 +19,10 @@ from colonnade.init.older_settings import settings_findings
 from colonnade.model.diagnosis import HELP, Diagnosis, as_samples
 from colonnade.model.finding import Finding
 from colonnade.observe.doctor.diagnose import diagnose
-from colonnade.operations.backup.unsaved_releases import find_unsaved_releases
 from colonnade.operations.old_python import find_old_pythons
 from colonnade.operations.opening.run_record import write_metrics
 from colonnade.operations.operator_access import secrets_findings
+from colonnade.operations.restore.unsaved_releases import find_unsaved_releases
 from colonnade.operations.status_report import outage_findings, read_status_report
 from colonnade.operations.unused_data import find_unused_data
 from colonnade.remote.fleet import open_fleet

@@ -14,11 +14,10 @@ from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOp
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.components.pgbackrest.api import COPY_SOCKETS
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
-from colonnade.errors import UserError
 from colonnade.model.site import Role
 from colonnade.operations.database_servers import find_primary, find_replica
-from colonnade.remote.connection import Remote
-from colonnade.remote.fleet import Fleet, open_fleet
+from colonnade.operations.restore.beside import find_copy
+from colonnade.remote.fleet import open_fleet
 from colonnade.remote.terminal import on_terminal, run_in_terminal
 
 IDLE_LIMIT = "idle_in_transaction_session_timeout"
@@ -54,22 +53,8 @@ def psql(
 async def _run(session: Session, command: str, *, replica: bool, beside: bool) -> int:
     async with open_fleet(session.site.with_role(Role.DB), session.site.access) as fleet:
         if beside:
-            remote = await _with_copy(fleet)
+            remote = await find_copy(fleet)
         else:
             remote = await (find_replica if replica else find_primary)(session, fleet)
         log(f"on {remote.server.name}")
         return await run_in_terminal(remote, f"cd / && {command}", terminal=on_terminal())
-
-
-async def _with_copy(fleet: Fleet) -> Remote:
-    async def has_copy(remote: Remote) -> bool:
-        status, _, _ = await remote.run(f"test -S {COPY_SOCKETS}/.s.PGSQL.5432")
-        return status == 0
-
-    answers, _ = await fleet.run_on(has_copy)
-    for name, copy_exists in answers.items():
-        if copy_exists:
-            return fleet.remotes[name]
-    raise UserError(
-        "psql", "there is no copy beside the database", 'colonnade restore --beside --to "2026-12-17 14:03"'
-    )

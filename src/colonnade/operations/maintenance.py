@@ -18,6 +18,7 @@ from colonnade.operations.deploy.process_gate import LOOK_EVERY, ProcessGate, Pr
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.detached import require_no_detached
 from colonnade.operations.opening.opening import open_operation
+from colonnade.operations.opening.unfinished_restore import app_restore_mark
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait, wait_for_all, waiting_for
@@ -40,6 +41,10 @@ async def maintenance(
             )
         resumed = [await _resume(servers) for servers in all_servers] if state == "off" else []
         away = await switch_maintenance(session.site, fleet, state, [app.name for app in apps])
+        if state == "off":
+            # The operator gives up an interrupted restore of these apps.
+            unmark = " ".join(["rm -f", *(app_restore_mark(app.name) for app in apps)])
+            await fleet.run_on(lambda remote: remote.run(unmark), fleet.reached(session.site.with_role(Role.DB)))
         if pause:
             await pause_apps(all_servers, session.log)
         await wait_for_all(_require_running(gates, session.log) for gates in resumed)

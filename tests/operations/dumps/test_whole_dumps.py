@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from unittest.mock import AsyncMock
 
@@ -12,6 +14,7 @@ import pytest
 from colonnade.errors import UserError
 from colonnade.operations.dumps import copy_data, dump_export
 from colonnade.operations.dumps import dumps as import_export
+from colonnade.operations.dumps.carry_over import carry_over
 from colonnade.operations.dumps.sources import source_of
 from tests.operations.dumps.postgres_on_loopback import APP, Postgres, wait_until
 
@@ -41,6 +44,19 @@ def test_a_replica_gives_large_objects_views_and_sequences(session, databases, t
     )
     assert databases.primary.sql(question, user="web") == "picture|500|5000|t"
     assert not from_primary(session)
+
+
+def test_an_earlier_state_keeps_the_present_sequences_and_runs_of_jobs(session, databases, tmp_path):
+    earlier = "CREATE SEQUENCE down INCREMENT -1; CREATE SEQUENCE gone START 7; CREATE SCHEMA colonnade"
+    databases.primary.sql(f"{USERS} {earlier}; CREATE TABLE colonnade.runs AS SELECT 1 AS run", user="web")
+    asyncio.run(import_export.export_database(session, APP, tmp_path / "dump"))
+    later = """SELECT setval('users_id_seq', 900), setval('down', -90); DELETE FROM users;
+        DROP SEQUENCE gone; CREATE SEQUENCE new; UPDATE colonnade.runs SET run = 2"""
+    databases.primary.sql(later, user="web")
+    planned = asyncio.run(import_export.plan_database_import(session, APP, source_of(str(tmp_path / "dump"))))
+    asyncio.run(import_export.run_import(session, replace(planned, before_swap=partial(carry_over, app=APP.name))))
+    question = "SELECT count(*), nextval('users_id_seq'), nextval('down'), nextval('gone'), (TABLE colonnade.runs)"
+    assert databases.primary.sql(f"{question} FROM users", user="web") == "500|901|-91|7|2"
 
 
 def test_unlogged_tables_are_exported_and_an_import_warns_of_them(session, databases, tmp_path):

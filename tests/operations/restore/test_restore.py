@@ -14,7 +14,7 @@ from colonnade.operations.backup.recovery_target import Goal, RecoveryTarget
 from colonnade.operations.operator import Operator
 from colonnade.operations.restore import beside as restore_beside
 from colonnade.operations.restore import from_bucket as restore_from_bucket
-from colonnade.operations.restore import restore
+from colonnade.operations.restore import page, restore
 from colonnade.operations.restore.replace_database import Archived, DatabaseReplacement
 from colonnade.operations.session import load_session
 from colonnade.operations.visit import Visit
@@ -29,8 +29,8 @@ TARGET = RecoveryTarget(("--type=time",), "last-segment", MOMENT)
 MARKED = replace(TARGET, warnings=("warning: backup F has a corrupt page",))
 TO = ("restore", "--to", "2026-01-01 00:00 UTC")
 PREPARATION = [
-    *("site_lock", "recorded_run", "_plan", "unfinished_restore", "primary_by_files", "primary_by_files"),
-    *("maintenance on", "unmounted_uploads", "marked", "archive"),
+    *("site_lock", "recorded_run", "_plan", "unfinished_restore", "primary_by_files", "room_warnings"),
+    *("primary_by_files", "maintenance on", "unmounted_uploads", "discard_former_data", "marked", "archive"),
 ]
 END = ["end recorded_run", "end site_lock"]
 
@@ -41,6 +41,10 @@ def replace_steps(steps, module):
     steps.note(restore, "update_extensions")
     steps.around(module, "unmounted_uploads")
     steps.note(module, "await_mounts", {})
+    steps.note(restore, "discard_former_data")
+    steps.note(restore, "room_warnings", [])
+    steps.note(restore, "unfinished_restore")
+    steps.note(DatabaseReplacement, "keep_present")
     steps.note(DatabaseReplacement, "run", label=lambda replacement, _: f"replace, {replacement.primary} leads")
 
 
@@ -48,10 +52,9 @@ def replace_steps(steps, module):
 def in_place(steps):
     replace_steps(steps, restore)
     steps.note(restore, "_plan", restore.RestorePlan(Goal(MOMENT), TARGET, None, []))
-    steps.note(restore, "unfinished_restore")
     steps.note(restore, "find_target")
     steps.note(restore, "forget_migrations")
-    steps.note(restore, "switch_maintenance", label=lambda site, fleet, state, apps: f"maintenance {state}")
+    steps.note(page, "switch_maintenance", label=lambda site, fleet, state, apps: f"maintenance {state}")
     steps.note(restore, "record_restore", label=lambda _, past: "finished" if past.is_finished else "begun")
     steps.note(DatabaseReplacement, "archive", Archived(1, "0/1"))
     steps.note(DatabaseReplacement, "start")
@@ -65,7 +68,8 @@ def test_the_page_is_up_while_the_database_is_replaced(in_place):
     assert serves.startswith("shop serves: ")
     assert in_place.events == [
         *PREPARATION,
-        *("find_target", "find_target", "begun", "replace, b leads", "end unmounted_uploads", "unmarked", "finished"),
+        *("find_target", "find_target", "begun", "keep_present", "replace, b leads"),
+        *("end unmounted_uploads", "unmarked", "finished"),
         *("update_extensions", "await_mounts", "forget_migrations", "maintenance off"),
         *(f"{name}: systemctl start --no-block colonnade-backup" for name in "abc"),
         *END,
@@ -77,7 +81,7 @@ def test_an_app_whose_uploads_do_not_mount_stays_in_maintenance_and_fails_the_re
     in_place.spec.write_text(in_place.spec.read_text() + APP.replace("apps.web", "apps.api") + 'prefix = "/api"\n')
     error = UserError("web", "its uploaded files are not mounted on b")
     in_place.note(restore, "await_mounts", lambda _, fleet, apps: {app: error for app in apps if app.name == "web"})
-    in_place.note(restore, "switch_maintenance", label=lambda site, fleet, state, apps: (state, apps))
+    in_place.note(page, "switch_maintenance", label=lambda site, fleet, state, apps: (state, apps))
     with pytest.raises(UserError, match=r"(?s)web: stays in maintenance.*not mounted on b.*maintenance off --app web"):
         in_place.run(*TO, "--yes")
     assert ("off", ["api"]) in in_place.events
@@ -88,7 +92,7 @@ def test_nothing_changes_before_the_confirmation(in_place):
     with pytest.raises(UserError) as caught:
         in_place.run(*TO)
     assert caught.value.exit_code == Exit.NEEDS_CONFIRMATION
-    assert in_place.events == [*PREPARATION[:5], *END]
+    assert in_place.events == [*PREPARATION[:6], *END]
 
 
 def test_a_marked_backup_is_named_before_the_confirmation(in_place):
@@ -130,7 +134,29 @@ def test_a_partly_restored_database_keeps_its_mark_and_the_page(in_place):
     in_place.note(DatabaseReplacement, "run", UserError("b", "the restore failed"))
     with pytest.raises(UserError, match="the restore failed"):
         in_place.run(*TO, "--yes")
-    assert in_place.events == [*PREPARATION, *["find_target"] * 2, "begun", "run", "end unmounted_uploads", *END]
+    assert in_place.events == [
+        *PREPARATION,
+        *["find_target"] * 2,
+        "begun",
+        "keep_present",
+        "run",
+        "end unmounted_uploads",
+        *END,
+    ]
+
+
+def test_a_disk_without_room_for_the_present_data_is_named_before_the_confirmation(in_place):
+    in_place.note(restore, "room_warnings", ["warning: b has no room"])
+    with pytest.raises(UserError):
+        in_place.run(*TO)
+    assert "b has no room" in in_place.capsys.readouterr().err
+
+
+def test_half_a_database_is_not_kept_as_the_former_data(in_place):
+    in_place.note(restore, "unfinished_restore", "colonnade restore --undo")
+    in_place.note(restore, "primary_by_files")
+    in_place.run(*TO, "--yes")
+    assert not {"keep_present", "discard_former_data"} & set(in_place.events)
 
 
 @pytest.fixture

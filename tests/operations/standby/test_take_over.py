@@ -182,3 +182,12 @@ def test_a_failed_check_stops_a_planned_takeover_and_stands_above_the_question_a
         world.take_over(world.new, **options)
     assert world.new.serves == bool(options) != world.old.serves
     assert not options or re.search(r"(?s)warning: s1: lacks the extension.*shop-b takes over", "\n".join(world.log))
+
+
+def test_the_releases_are_saved_before_the_first_backup(new_world):
+    world = new_world()
+    world.take_over(world.new)
+    assert list(dict.fromkeys(what for _, what in world.calls if what in ("save", "make_backups"))) == [
+        "save",
+        "make_backups",
+    ]

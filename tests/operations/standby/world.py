@@ -349,6 +349,8 @@ class World:
                 "follows": paths.FOLLOWS in files,
                 "is_chosen": paths.CHOSEN in files,
             }
+        if name == "has_room":
+            return True
         if name == "read_follower":
             return self._follower(server)
         return getattr(takeover_marks if hasattr(takeover_marks, name) else takeover_record, name)(**arguments)

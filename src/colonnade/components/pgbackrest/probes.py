@@ -26,17 +26,23 @@ NOT_ARCHIVED = {
 }
 
 
-def archive_problem(metrics: str) -> tuple[str, str] | None:
+def archive_problem(text: str) -> tuple[str, str] | None:
     """Returns the first entry of NOT_ARCHIVED that the output of `read_metrics` shows."""
-    return next((problem for name, problem in NOT_ARCHIVED.items() if f"\n{PREFIX}{name} 1\n" in f"\n{metrics}"), None)
+    metrics = _parse_metrics(text)
+    return next((problem for name, problem in NOT_ARCHIVED.items() if metrics.get(name) == "1"), None)
+
+
+def _parse_metrics(text: str) -> dict[str, str]:
+    """Returns each metric by its short name. Of two lines for a metric, the last counts."""
+    lines = (line.split() for line in text.splitlines() if line.startswith(PREFIX))
+    return {name.removeprefix(PREFIX).removesuffix("_timestamp_seconds"): value for name, value in lines}
 
 
 def read_backups(output: Output) -> Result:
     """From the files for the monitors. Before the first look there are none."""
     if output.code or not output.text.endswith(f"{END}\n"):
         return Status.UNKNOWN, "its metrics cannot be read", NO_FACTS
-    lines = (line.split() for line in output.text.splitlines() if line.startswith(PREFIX))
-    metrics = {name.removeprefix(PREFIX).removesuffix("_timestamp_seconds"): value for name, value in lines}
+    metrics = _parse_metrics(output.text)
     due_at = metrics.pop("due_at", None)
     numbers = {name: int(metrics[name]) for name in NUMBERS if name in metrics}
     facts = ProbeFacts(
@@ -69,7 +75,7 @@ def read_metrics(layout: Layout) -> str:
         "archiver-fails",
         DATA=layout.postgres.data,
         PSQL=f"timeout 2 {psql('postgres')}",
-        LINE=f"{PREFIX}archiver_fails 1",
+        PREFIX=PREFIX,
     )
     commands = [f"cat {WATCH} {VERIFICATION} 2>/dev/null", archiver]
     if layout.site.option(BackupOptions).bucket:

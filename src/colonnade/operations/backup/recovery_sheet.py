@@ -9,6 +9,7 @@ from colonnade.components.pgbackrest.api import PASSPHRASE, SHEET_KEPT, BackupOp
 from colonnade.model.site import Role
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import open_fleet
+from colonnade.spec.environments import overlay_path
 from colonnade.spec.secrets.operator_key import key_path
 
 SHEET = """\
@@ -22,12 +23,16 @@ Keep copies of these outside the site, too, always the newest:
 With them, on new servers:
   1. Write the new servers' addresses to {spec_name}.
   2. colonnade restore --from-nothing
-
+{after_takeover}
 Without them the backups can still be read, with pgBackRest and these:
   bucket       {bucket} at {endpoint}, region {region}, path /{site}
   key          {access_key}
   secret key   {secret_key}
   passphrase   {passphrase}  (aes-256-cbc)
+"""
+AFTER_TAKEOVER = """\
+If {name} has served last, write the addresses to {file} instead,
+and run the command {option}. Its backups have the path /{name}.
 """
 
 
@@ -37,7 +42,8 @@ def recovery_sheet(session: Session) -> str:
     return SHEET.format(
         site=session.site.name,
         folders="\n".join(f"  {folder}/  ({what})" for folder, what in _folders(session)),
-        spec_name=loaded.path.name,
+        spec_name=spec_name(loaded.path, loaded.environment),
+        after_takeover=_after_takeover(session),
         secrets=loaded.secrets_path.resolve(),
         key=key_path(),
         bucket=options.bucket,
@@ -47,6 +53,18 @@ def recovery_sheet(session: Session) -> str:
         secret_key=vault.value(options.secret_key or ""),
         passphrase=vault.value(PASSPHRASE),
     )
+
+
+def spec_name(spec: Path, environment: str | None) -> str:
+    """Returns the name of the file that has an environment's servers."""
+    return overlay_path(spec, environment).name if environment else spec.name
+
+
+def _after_takeover(session: Session) -> str:
+    if not (partner := session.site.partner):
+        return ""
+    file = spec_name(session.loaded.path, partner.environment)
+    return AFTER_TAKEOVER.format(name=partner.name, file=file, option=partner.option)
 
 
 def _folders(session: Session) -> Iterator[tuple[Path, str]]:

@@ -67,6 +67,8 @@ class RecoveryTarget:
     is_earlier_database: bool = False
     """The backup is from before a `restore --from-nothing`."""
     warnings: tuple[str, ...] = ()
+    label: str = ""
+    """pgBackRest's name for the backup."""
 
 
 def target_of(choice: Choice, warnings: Iterable[str], goal: Goal | None) -> RecoveryTarget:
@@ -74,7 +76,7 @@ def target_of(choice: Choice, warnings: Iterable[str], goal: Goal | None) -> Rec
     backup = (f"--repo={choice.repository}", f"--set={choice.label}", f"--target-timeline={choice.timeline}")
     options = (*backup, *(goal.options if goal else ("--type=default",)))
     at = datetime.fromtimestamp(choice.archived, UTC)
-    return RecoveryTarget(options, choice.last_segment, at, choice.database == "earlier", tuple(warnings))
+    return RecoveryTarget(options, choice.last_segment, at, choice.database == "earlier", tuple(warnings), choice.label)
 
 
 def goal_at(restores: Iterable[PastRestore], moment: datetime) -> Goal:

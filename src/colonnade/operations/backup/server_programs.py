@@ -16,11 +16,16 @@ from colonnade.remote.waiting import WaitLines
 PROGRESS, WARNING = "progress: ", "warning: "
 
 
-async def find_target(remote: Remote, goal: Goal | None, config: str = CONFIG) -> RecoveryTarget:
-    """Chooses the backup for a goal, or for the end of the archive. Raises UserError if no backup leads there."""
+async def find_target(
+    remote: Remote, goal: Goal | None, config: str = CONFIG, *, skip: tuple[str, ...] = ()
+) -> RecoveryTarget:
+    """Chooses the backup for a goal, or for the end of the archive. Raises UserError if no backup leads there.
+
+    `skip` has the labels of backups that must not be chosen.
+    """
     moment, ended, is_undo = goal.request if goal else (None, None, False)
     try:
-        fields, warnings = await ask(remote, choose_backup, STANZA, moment, ended, is_undo, config=config)
+        fields, warnings = await ask(remote, choose_backup, STANZA, moment, ended, is_undo, config=config, skip=skip)
     except StepFailed as error:
         hint = "colonnade backup list; for a moment from now on: colonnade backup now"
         raise UserError(error.where, error.problem, hint if goal else "colonnade backup list") from None

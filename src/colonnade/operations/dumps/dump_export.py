@@ -2,8 +2,13 @@
 
 from __future__ import annotations
 
+import shlex
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import Path
 
+from colonnade.components.pgbackrest.api import COPY_SOCKETS
 from colonnade.errors import UserError
 from colonnade.model.progress import Log, server_lines, silent
 from colonnade.operations.dumps.ask_database import site_database
@@ -21,19 +26,39 @@ SENT_SINCE = "SELECT latest_end_lsn FROM pg_stat_wal_receiver WHERE last_msg_sen
 
 async def export(primary: Remote | None, replica: Remote, app: str, target: Path, log: Log) -> None:
     """Writes the target only once the dump is complete. On a site of one server, `replica` is the primary."""
+    with _written_at_once(target) as part, waiting_for(server_lines(log), app, "the dump"):
+        if not primary:
+            log(f"reads from {replica.server.name}, once it has heard from the primary and has all its commits")
+            await _require_all_rows(replica, app)
+            await _dump(replica, app, part)
+        elif replica.server == primary.server:
+            await _dump(primary, app, part)
+        elif reason := await _try_replica(primary, replica, app, part):
+            log(f"reads from the primary {primary.server.name}: {reason}")
+            await _dump(primary, app, part)
+
+
+async def export_copy(remote: Remote, app: str, tables: Sequence[str], target: Path, log: Log) -> None:
+    """Saves the app's database of the copy beside, or only these tables with their partitions."""
+    running = site_database(remote, app)
+    copy = replace(running, command=f"{running.command} -h {COPY_SOCKETS}", head=b"")
+    if await copy.ask("SELECT pg_is_in_recovery()") == "t":
+        problem = "an older program has made the copy, and a dump of it may hang"
+        raise UserError(remote.server.name, problem, "colonnade apply, and restore again")
+    if unlogged := (await copy.relations()).unlogged:
+        log(f"warning: backups have no data of what is unlogged: {', '.join(unlogged)}")
+    options = ["--strict-names", *(f"--table-and-children={table}" for table in tables)]
+    with _written_at_once(target) as part, waiting_for(server_lines(log), app, "the dump"):
+        await _save(remote, f"{export_command(app, COPY_SOCKETS)} {shlex.join(options)}", part)
+
+
+@contextmanager
+def _written_at_once(target: Path) -> Iterator[Path]:
+    """Yields a private file, which becomes the target if the block succeeds."""
     part = target.with_name(f".{target.name}.part")
     try:
         part.touch(mode=0o600)
-        with waiting_for(server_lines(log), app, "the dump"):
-            if not primary:
-                log(f"reads from {replica.server.name}, once it has heard from the primary and has all its commits")
-                await _require_all_rows(replica, app)
-                await _dump(replica, app, part)
-            elif replica.server == primary.server:
-                await _dump(primary, app, part)
-            elif reason := await _try_replica(primary, replica, app, part):
-                log(f"reads from the primary {primary.server.name}: {reason}")
-                await _dump(primary, app, part)
+        yield part
         part.replace(target)
     except OSError as error:
         raise UserError(str(target), f"was not written: {error.strerror or error}") from error
@@ -74,6 +99,10 @@ async def _require_all_rows(replica: Remote, app: str) -> None:
 
 
 async def _dump(remote: Remote, app: str, file: Path) -> None:
-    status, errors = await remote.save(export_command(app), file, silent)
+    await _save(remote, export_command(app), file)
+
+
+async def _save(remote: Remote, command: str, file: Path) -> None:
+    status, errors = await remote.save(command, file, silent)
     if status:
         raise UserError(remote.server.name, "the database could not be read", detail=errors.decode(errors="replace"))

@@ -8,7 +8,7 @@ import re
 import secrets
 import shlex
 from collections import deque
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from colonnade.components.databases.api import APPLY as APPLY_ROLES
@@ -49,6 +49,8 @@ class Import:
     finishing: Mapping[str, str] = field(default_factory=dict)
     """SQL by its name for errors. It runs as the app's user, before the app can see the data."""
     mask: Mask | None = None
+    before_swap: Callable[[Remote], Awaitable[None]] | None = None
+    """It gets the primary once the dump is loaded, while the app still has its old data."""
 
     async def run(self, primary: Remote, log: Log) -> None:
         """Load the dump. Raises UserError with what PostgreSQL says, and whether the app has its old data."""
@@ -56,6 +58,8 @@ class Import:
             await self._sql(primary, PREPARE, f"has no database for the dump; {UNCHANGED}")
             loaded = await _read(primary, self.app, self.source, "load")
             await self._complete(primary, log)
+            if self.before_swap:
+                await self.before_swap(primary)
             await self._sql(primary, UNSUBSCRIBE, f"still follows another database; {UNCHANGED}")
             await self._sql(primary, SWAP, f"cannot be replaced; {UNCHANGED}")
         except (UserError, asyncio.CancelledError):

@@ -85,8 +85,8 @@ def _require_port(url: SplitResult) -> None:
         raise UserError(f"{url.scheme}://…", "has no port where one is expected", hint, exit_code=Exit.USAGE) from None
 
 
-def export_command(app: str) -> str:
-    return f"{AS_POSTGRES} pg_dump -h {SOCKETS} -Fc {AS_SQL} --exclude-extension={STATISTICS} {app}"
+def export_command(app: str, sockets: str = SOCKETS) -> str:
+    return f"{AS_POSTGRES} pg_dump -h {sockets} -Fc {AS_SQL} --exclude-extension={STATISTICS} {app}"
 
 
 def with_variables(command: str) -> str:

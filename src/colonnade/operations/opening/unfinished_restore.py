@@ -7,23 +7,28 @@ from colonnade.model.recovery import UNFINISHED_RESTORE
 from colonnade.model.site import Role, Site
 from colonnade.remote.fleet import Fleet
 
-READ = f"[ ! -e {UNFINISHED_RESTORE} ] || cat {UNFINISHED_RESTORE}"
+
+def app_restore_mark(app: str) -> str:
+    """Returns the mark of a restore of one app. It keeps no command away, and `maintenance off` removes it."""
+    return f"{UNFINISHED_RESTORE}-of-{app}"
 
 
-async def mark_restore(databases: Fleet, command: str | None) -> None:
+async def mark_restore(databases: Fleet, command: str | None, mark: str = UNFINISHED_RESTORE) -> None:
     """Mark a restore as unfinished, with the command that finishes it. None removes the mark."""
-    change = f"cat >{UNFINISHED_RESTORE} && sync {UNFINISHED_RESTORE}" if command else f"rm -f {UNFINISHED_RESTORE}"
+    change = f"cat >{mark} && sync {mark}" if command else f"rm -f {mark}"
     problem = "the state of the restore cannot be recorded"
     await databases.require(f"{change} && sync /etc/colonnade", problem, stdin=(command or "").encode())
 
 
-async def unfinished_restore(site: Site, fleet: Fleet) -> str | None:
+async def unfinished_restore(site: Site, fleet: Fleet, mark: str = UNFINISHED_RESTORE) -> str | None:
     """Return the command that finishes an unfinished restore.
 
     Raises UserError if a database server that is connected does not say.
     """
     names = fleet.reached(site.with_role(Role.DB))
-    commands = await fleet.require(READ, "does not say whether a restore is unfinished", names)
+    commands = await fleet.require(
+        f"[ ! -e {mark} ] || cat {mark}", "does not say whether a restore is unfinished", names
+    )
     return next((command.decode() for command in commands.values() if command), None)
 
 

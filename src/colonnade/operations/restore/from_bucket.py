@@ -41,6 +41,7 @@ MAY_RUN = "warning: the old servers may still run. After this restore the bucket
 
 async def restore_from_bucket(
     session: Session,
+    skip: tuple[str, ...] = (),
     *,
     yes: bool = False,
     on_applied: Callable[[Applied], None] = silent,
@@ -53,12 +54,12 @@ async def restore_from_bucket(
     )
     agreed = None
     if not yes:
-        agreed = await _foresee_warnings(session)
+        agreed = await _foresee_warnings(session, skip)
         await session.operator.ask("Go on?")
     await _allow_empty_database(session)
     # A key that can only read must not stop a recovery.
     on_applied(await apply(session, Allowed(untried_bucket=True, lost_data=True), yes=True))
-    primary = await _restore_database(session, bucket, agreed)
+    primary = await _restore_database(session, bucket, agreed, skip)
     await _deploy_saved(session, primary, on_live)
     visit = await connect_and_visit(session)
     await _await_backup(session, visit)
@@ -78,7 +79,9 @@ async def _allow_empty_database(session: Session) -> None:
         await fleet.require(f"rm -f {HAS_DATABASE} {UNFINISHED_RESTORE}", f"{HAS_DATABASE} cannot be removed")
 
 
-async def _restore_database(session: Session, bucket: str, agreed: Collection[str] | None) -> str:
+async def _restore_database(
+    session: Session, bucket: str, agreed: Collection[str] | None, skip: tuple[str, ...]
+) -> str:
     """Restore the last commit in the archive, and return the primary.
 
     Raises UserError for a warning about the archive that is not `agreed`. None agrees to every warning.
@@ -87,7 +90,7 @@ async def _restore_database(session: Session, bucket: str, agreed: Collection[st
         layout, databases = session.layout(), database_fleet(session.site, fleet)
         if not await read_all_backups(session.site, databases):
             raise UserError(bucket, f"there is no backup of {session.site.name}", "check [backups] and the site's name")
-        primary, target = await _newest_target(session, databases)
+        primary, target = await _newest_target(session, databases, skip)
         warnings = _show_target(session, target)
         if agreed is not None and set(warnings) - set(agreed):
             problem = "the servers are set up, but nothing was restored: your answer did not cover these warnings"
@@ -111,20 +114,20 @@ async def _restore_database(session: Session, bucket: str, agreed: Collection[st
     return primary
 
 
-async def _foresee_warnings(session: Session) -> tuple[str, ...]:
+async def _foresee_warnings(session: Session, skip: tuple[str, ...]) -> tuple[str, ...]:
     """Shows what the archive has, and returns its warnings. Only servers that are set up can read the archive."""
     site = session.site
     with suppress(UserError):
         async with open_fleet(site.with_role(Role.DB), site.access) as fleet:
             if fleet.remotes:
-                return _show_target(session, (await _newest_target(session, database_fleet(site, fleet)))[1])
+                return _show_target(session, (await _newest_target(session, database_fleet(site, fleet), skip))[1])
     return ()
 
 
-async def _newest_target(session: Session, databases: Fleet) -> tuple[str, RecoveryTarget]:
+async def _newest_target(session: Session, databases: Fleet, skip: tuple[str, ...]) -> tuple[str, RecoveryTarget]:
     """Returns the server that becomes the primary, and its way to the end of the archive."""
     primary = await primary_by_files(session.layout().postgres, databases) or next(iter(databases.remotes))
-    return primary, await find_target(databases.remotes[primary], None)
+    return primary, await find_target(databases.remotes[primary], None, skip=skip)
 
 
 def _show_target(session: Session, target: RecoveryTarget) -> tuple[str, ...]:

@@ -8,6 +8,7 @@ from colonnade.onhost.programs.pgbackrest.keeper import NEW_ARCHIVE
 from colonnade.operations.database_servers import database_fleet, find_primary, last_primary, primary_by_files
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.opening.unfinished_restore import mark_restore, require_no_restore, unfinished_restore
+from colonnade.operations.restore.former_data import discard_former_data
 from colonnade.operations.restore.page import hide_page, show_page
 from colonnade.operations.restore.replace_database import DatabaseReplacement, empty_command
 from colonnade.operations.session import Session
@@ -30,6 +31,8 @@ async def begin_new_archive(session: Session, *, yes: bool = False) -> None:
         if not primary:
             raise UserError(site.name, "no database server has the data of a primary", "colonnade status")
         replacement = DatabaseReplacement(layout, databases, primary, session.log, NEW_ARCHIVE)
+        # With the mark, `restore --abort` would put back a copy that a lost server still has.
+        await discard_former_data(databases)
         await mark_restore(databases, NEW_ARCHIVE)
         await show_page(session, fleet)
         async with unmounted_uploads(site, fleet):

@@ -8,6 +8,7 @@ from datetime import datetime
 
 from colonnade.components.pgbackrest.api import RESTORES, STATE
 from colonnade.model.document_versions import read_document
+from colonnade.model.scripts import durable_write
 from colonnade.onhost.lib.document_versions import stamp
 from colonnade.operations.backup.recovery_target import PastRestore
 from colonnade.remote.connection import Remote
@@ -42,6 +43,15 @@ async def record_restore(fleet: Fleet, restore: PastRestore) -> None:
     }
     line = f"{json.dumps(stamp(NAME, fields))}\n".encode()
     await fleet.require(f"cat >>{RESTORES} && sync {RESTORES} {STATE}", f"{RESTORES} cannot be written", stdin=line)
+
+
+async def forget_unfinished(fleet: Fleet) -> None:
+    """Removes the attempts since the last finished restore. They have ended no timeline, so nothing undoes them."""
+    for restore in reversed(await read_past_restores(fleet)):
+        if restore.is_finished:
+            return
+        rewrite = durable_write(RESTORES, f"""sed '/"at": "{restore.at.isoformat()}"/d' {RESTORES}""")
+        await fleet.require(f"[ ! -e {RESTORES} ] || {{ {rewrite}; }}", f"{RESTORES} cannot be written")
 
 
 def _from_line(server: str, line: bytes) -> PastRestore:

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import shlex
 from collections.abc import Iterable, Mapping
 from contextlib import closing
 from dataclasses import dataclass
+from datetime import UTC, datetime
 from functools import partial
 
 from colonnade.components.databases.api import APPLY as APPLY_ROLES
@@ -20,10 +22,13 @@ from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import apps_with_uploads
 from colonnade.observe.run_probes import run_probes
 from colonnade.onhost.lib.wal import timeline_of
+from colonnade.onhost.steps.kept_data import keep_data
 from colonnade.operations.backup.recovery_target import RecoveryTarget
 from colonnade.operations.backup.server_programs import PROGRESS, WARNING
 from colonnade.operations.database_servers import RESTORE_UNIT
+from colonnade.operations.restore.former_data import discard_former_data
 from colonnade.operations.uploads.mounts import skip_numbers
+from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait, WaitLines, progress_of, waiting_for
@@ -37,8 +42,13 @@ LOOK_EVERY = 3.0
 GUARDS = "'colonnade-canary.*' 'colonnade-failover.*' 'colonnade-heal.*'"
 STOP = f"systemctl stop {GUARDS} '{RESTORE_UNIT}.*' patroni"
 JOURNAL = f"journalctl -I -u {RESTORE_UNIT} -o cat --no-pager"
+LAST_COMMIT = "last completed transaction was at log time"
 UNPROTECTED = "What the site writes afterwards can be restored only once the next backup has ended."
 """After a restore that gives the database a new identifier."""
+
+
+class NotRestored(UserError):
+    """A server's restore has failed."""
 
 
 @dataclass(frozen=True)
@@ -121,6 +131,24 @@ class DatabaseReplacement:
         await self.replace(commands)
         await self.start_anew()
 
+    async def keep_present(self, running_primary: str | None) -> None:
+        """Stops the database, and lets each server that has room copy its data, for `restore --abort`."""
+
+        async def keep(remote: Remote) -> None:
+            is_primary = remote.server.name == running_primary
+            if not await ask(remote, keep_data, self.layout.postgres.data, "primary" if is_primary else "member"):
+                self.log(f"warning: {remote.server.name} has no room to keep its present data")
+
+        await self.stop()
+        with waiting_for(server_lines(self.log), self.primary, "a copy of the present data"):
+            await self.fleet.run_or_raise(keep)
+
+    async def last_commit(self) -> datetime | None:
+        """Returns the time of the last commit that the primary's restore has replayed, if it has replayed any."""
+        journal = await self.fleet.remotes[self.primary].run(f"{JOURNAL} -n 1 --grep '{LAST_COMMIT}'")
+        match = re.search(f"{LAST_COMMIT} (.+)", journal.text)
+        return datetime.fromisoformat(match[1]).astimezone(UTC) if match else None
+
     async def stop(self) -> None:
         """Stops the database and any restore that still runs. The replicas stop first, so that none is promoted."""
         with waiting_for(server_lines(self.log), self.primary, "the database to stop"):
@@ -132,6 +160,7 @@ class DatabaseReplacement:
         with waiting_for(server_lines(self.log), self.primary, "the database to start"):
             await self._run(reset, (self.primary,))
             await self.start((self.primary,))
+            await discard_former_data(self.fleet)
         self.log(f"{self.primary} is the primary")
         with waiting_for(server_lines(self.log), self.primary, "the replicas to follow" if self.replicas else ""):
             await self._follow()
@@ -189,7 +218,7 @@ class DatabaseReplacement:
                     lines.show({remote.server.name: (await _last_line(remote, PROGRESS)).removeprefix(PROGRESS)})
             if restoring.result().status:
                 detail = (await remote.run(f"{JOURNAL} -n 12")).text
-                raise UserError(remote.server.name, "the restore failed", self.way_back, detail=detail)
+                raise NotRestored(remote.server.name, "the restore failed", self.way_back, detail=detail)
             if warning := await _last_line(remote, WARNING):
                 self.log(warning)
             self.log(f"{remote.server.name} {done}")

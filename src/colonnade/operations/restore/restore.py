@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from time import perf_counter
-from typing import Literal
 
 from colonnade.errors import UserError
 from colonnade.model.app import App
@@ -26,13 +25,20 @@ from colonnade.operations.database_servers import FAILOVER, database_fleet, prim
 from colonnade.operations.deploy.release_copies import choose_in_bucket
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.server_steps import AppServers
-from colonnade.operations.maintenance import paused_apps, switch_maintenance
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.opening.unfinished_restore import mark_restore, unfinished_restore
 from colonnade.operations.patch.extensions import update_extensions
+from colonnade.operations.restore.earlier_backup import earlier_backup_hint, skip_options, with_hints
+from colonnade.operations.restore.former_data import ABORT, discard_former_data, read_kept, room_warnings
 from colonnade.operations.restore.moments import describe_moment, require_within
+from colonnade.operations.restore.page import hide_page, show_page
 from colonnade.operations.restore.past_restores import read_past_restores, record_restore
-from colonnade.operations.restore.replace_database import UNPROTECTED, DatabaseReplacement, restore_commands
+from colonnade.operations.restore.replace_database import (
+    UNPROTECTED,
+    DatabaseReplacement,
+    NotRestored,
+    restore_commands,
+)
 from colonnade.operations.restore.restore_releases import (
     AppRelease,
     Choice,
@@ -55,6 +61,8 @@ class RestoreRequest:
     """The present state may be given up where it cannot be archived."""
     lost: tuple[str, ...] = ()
     """Database servers that are left out."""
+    skip: tuple[str, ...] = ()
+    """Labels of backups that must not be restored."""
 
     @property
     def command(self) -> str:
@@ -64,6 +72,7 @@ class RestoreRequest:
         """
         words = [f'--to "{self.moment.isoformat(" ")}"' if self.moment else "--undo"]
         words += [] if self.release is Choice.THEN else [f"--release {self.release}"]
+        words += skip_options(self.skip)
         return " ".join(["colonnade restore", *words, *(f"--lost {name}" for name in self.lost)])
 
 
@@ -100,7 +109,7 @@ async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bo
         had_primary = await restore.confirm(yes)
         started = perf_counter()
         primary = await restore.require_primary(had_primary)
-        await restore.switch_maintenance("on")
+        await show_page(session, fleet)
         # Before the last commits are archived: what an app has just written must be among them.
         async with unmounted_uploads(site, fleet):
             begun = await restore.record_begin(primary)
@@ -111,7 +120,7 @@ async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bo
         # A migration and the visitors both need the files.
         unmounted = await await_mounts(session, fleet, site.apps)
         await restore.match_releases()
-        await restore.switch_maintenance("off", but=unmounted)
+        await hide_page(session, fleet, but=unmounted)
         await restore.record_undone(begun)
         await restore.start_backup()
         _require_none_unmounted(unmounted)
@@ -138,6 +147,9 @@ class _Restore:
             self.session.log(
                 "The database has no primary, so this cannot be undone. To keep its data instead: colonnade recover"
             )
+        if self._has_whole_data(primary):
+            for warning in await room_warnings(self.session.layout().postgres, self.databases):
+                self.session.log(warning)
         if not yes:
             await self.session.operator.ask("Go on?")
         return primary
@@ -149,17 +161,11 @@ class _Restore:
             raise UserError(had_primary, "is no longer the primary; nothing was changed", "colonnade status")
         return primary
 
-    async def switch_maintenance(self, state: Literal["on", "off"], but: Collection[App] = ()) -> None:
-        site = self.session.site
-        # An operator has asked that nothing writes there until `maintenance off`.
-        paused = await paused_apps(site, self.fleet) if state == "off" else set()
-        if apps := [app.name for app in site.apps if app.name not in paused and app not in but]:
-            await switch_maintenance(site, self.fleet, state, apps)
-        for name in sorted(paused):
-            self.session.log(f"{name} stays paused, and in maintenance: colonnade maintenance off --app {name}")
-
     async def record_begin(self, primary: str | None) -> PastRestore | None:
         """Mark the restore as unfinished, and record the last commit. If that fails, the site serves again."""
+        if not self.earlier:
+            # A server that was lost during a restore still has the copy of that time.
+            await discard_former_data(self.databases)
         await mark_restore(self.databases, self.request.command)
         if not primary:
             return self.plan.unfinished
@@ -169,13 +175,24 @@ class _Restore:
         except UserError:
             await mark_restore(self.databases, self.earlier)
             await replacement.start(replacement.replicas)
-            await self.switch_maintenance("off")
+            await hide_page(self.session, self.fleet)
             raise
 
     async def replace_database(self, primary: str | None) -> None:
         replacement = self._replacement(primary)
         postgres = replacement.layout.postgres
-        await replacement.run(restore_commands(postgres, self.databases.remotes, replacement.primary, self.plan.target))
+        if self._has_whole_data(primary):
+            await replacement.keep_present(primary)
+        goal, target = self.plan.goal, self.plan.target
+        try:
+            await replacement.run(restore_commands(postgres, self.databases.remotes, replacement.primary, target))
+        except NotRestored as error:
+            other = await earlier_backup_hint(self.databases.remotes[error.where], goal, target, self.request.skip)
+            way_back = f"to serve the former data again: {ABORT}" if await read_kept(self.databases) else error.hint
+            raise with_hints(error, other, way_back) from None
+
+    def _has_whole_data(self, primary: str | None) -> bool:
+        return bool(primary) or not self.earlier
 
     async def record_database_whole(self, begun: PastRestore | None) -> None:
         """Let other commands run again: if a release fails in a later step, a deploy may be what helps."""
@@ -189,10 +206,7 @@ class _Restore:
 
     async def match_releases(self) -> None:
         await forget_migrations(_app_servers(self.session, self.fleet))
-        for releases, change in self.plan.changes:
-            await match_release(releases, change, self.request.release)
-            if change.fitting(self.request.release) is Choice.THEN:
-                await choose_in_bucket(self.session, releases, change.then)
+        await match_releases(self.session, self.plan.changes, self.request.release)
 
     async def record_undone(self, begun: PastRestore | None) -> None:
         """Record the end of `--undo`. This comes last: once it is recorded, the same command would undo itself."""
@@ -211,6 +225,14 @@ class _Restore:
 
     def _replacement(self, primary: str | None) -> DatabaseReplacement:
         return DatabaseReplacement(self.session.layout(), self.databases, self._next_primary(primary), self.session.log)
+
+
+async def match_releases(session: Session, changes: list[tuple[Releases, AppRelease]], choice: Choice) -> None:
+    """Gives each app the release that fits its restored database, also in the bucket."""
+    for releases, change in changes:
+        await match_release(releases, change, choice)
+        if change.fitting(choice) is Choice.THEN:
+            await choose_in_bucket(session, releases, change.then)
 
 
 def _require_none_unmounted(unmounted: Mapping[App, UserError]) -> None:
@@ -237,7 +259,7 @@ async def _plan(session: Session, fleet: Fleet, databases: Fleet, request: Resto
         goal = goal_at(past, request.moment)
     else:
         goal = goal_before(restore_to_undo(session.site, past))
-    target = await find_target(next(iter(databases.remotes.values())), goal)
+    target = await find_target(next(iter(databases.remotes.values())), goal, skip=request.skip)
     all_releases = [Releases(steps, session.visitor_cas, session.log) for steps in _app_servers(session, fleet)]
     unfinished = past[-1] if past and not past[-1].is_finished else None
     return RestorePlan(goal, target, unfinished, await changed_since(all_releases, goal.moment))
@@ -281,7 +303,7 @@ async def _record_last_commit(
             raise
         replacement.log(f"warning: {error.where}: {error.problem}")
     # What the storage did not take may have been dropped meanwhile.
-    await find_target(primary, plan.goal)
+    await find_target(primary, plan.goal, skip=request.skip)
     if restore:
         await record_restore(replacement.fleet, restore)
     return restore

@@ -6,7 +6,6 @@ from collections.abc import Mapping
 
 from colonnade.onhost.lib.wal import number_of, start_of, timeline_of
 from colonnade.onhost.steps.follower import Follower
-from colonnade.operations.deploy.release_terms import needs_migration as needs_migration
 from colonnade.operations.standby.following import lacks_wal
 
 

@@ -23,7 +23,8 @@ from colonnade.operations.deploy.release_terms import needs_migration
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.rehearse.on_copy import ON_COPY, PROXY, confined, proxy_to_copy, rehearse_migration
 from colonnade.operations.rehearse.rehearse import running_copy
-from colonnade.operations.serving_site import require_partner
+from colonnade.operations.restore.unsaved_releases import find_unsaved_releases
+from colonnade.operations.serving_site import partner_session, require_partner
 from colonnade.operations.session import Session
 from colonnade.operations.standby import apps
 from colonnade.operations.standby.checks import accept_obstacles, has_errors, read_obstacles
@@ -31,6 +32,7 @@ from colonnade.operations.standby.following import require_following
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.operations.standby.texts import Rehearsal
 from colonnade.remote.connection import Remote
+from colonnade.remote.fleet import open_fleet
 from colonnade.remote.waiting import Wait
 
 UNIT = "colonnade-rehearsal-worker.service"
@@ -52,6 +54,7 @@ async def rehearse_takeover(session: Session, *, ignore_checks: bool = False) ->
                 saved = {app: await apps.load_release(servers, app, Path(scratch)) for app in session.site.apps}
             shipped = await apps.ship(servers, saved)
         sending, starts = perf_counter() - started, {}
+        await _warn_of_other_releases(session)
         async with AsyncExitStack() as stack:
             with servers.waiting("the copy of the database"):
                 copy = await stack.enter_async_context(running_copy(servers.first_database, session.log))
@@ -67,6 +70,14 @@ async def rehearse_takeover(session: Session, *, ignore_checks: bool = False) ->
                     starts[f"{own.app.spec_name}, release {worker.release}"] = await worker.time_start(copy)
         require_following(partner.name, await servers.followers())
     return Rehearsal(sending, starts)
+
+
+async def _warn_of_other_releases(session: Session) -> None:
+    """Warns if the partner answers, and runs other releases than the bucket has."""
+    partner = partner_session(session)
+    async with open_fleet(partner.site.servers, partner.site.access) as fleet:
+        for finding in await find_unsaved_releases(partner, fleet):
+            session.log(f"warning: {finding.server}: {finding.problem}: run deploy {require_partner(session).option}")
 
 
 async def _read_obstacles(servers: SiteServers) -> list[Finding]:

@@ -17,6 +17,7 @@ from colonnade.onhost.lib.metrics import path_of
 from colonnade.onhost.lib.standby_paths import DISPENSABLE, EXPORTS, FOLLOWS
 from colonnade.operations.database_servers import RESTORE_UNIT
 from colonnade.operations.maintenance import switch_maintenance
+from colonnade.operations.restore.former_data import room_warnings
 from colonnade.operations.restore.replace_database import DatabaseReplacement
 from colonnade.operations.serving_site import require_partner
 from colonnade.operations.session import Session
@@ -36,7 +37,7 @@ async def stand_by(session: Session, *, yes: bool = False) -> float:
         servers, (situation, _) = pair.own, await pair.settle()
         stage = stage_of_standby(situation)
         keepers = await _with_own_commits(servers)
-        await _confirm(session, keepers, yes)
+        await _confirm(servers, keepers, yes)
         if situation.takeover:
             await servers.remember(situation.takeover)
         await servers.mark_stage(stage)
@@ -68,10 +69,14 @@ async def _with_own_commits(servers: SiteServers) -> list[str]:
     return [name for name, answer in (await servers.databases.require(question, "cannot be asked")).items() if answer]
 
 
-async def _confirm(session: Session, keepers: list[str], yes: bool) -> None:
+async def _confirm(servers: SiteServers, keepers: list[str], yes: bool) -> None:
+    session = servers.session
     session.log(f"The database of {session.site.name} is replaced by the backups of {require_partner(session).name}.")
     if keepers:
         session.log(f"It may have commits that were never archived, so it is first exported on {', '.join(keepers)}.")
+    else:
+        for warning in await room_warnings(servers.layout.postgres, servers.databases):
+            session.log(warning)
     if not yes:
         await session.operator.ask("Go on?")
 

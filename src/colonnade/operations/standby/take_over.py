@@ -17,13 +17,13 @@ from colonnade.onhost.steps.follower import Follower
 from colonnade.onhost.steps.takeover_record import Takeover, newest
 from colonnade.operations.apply import apply_under_lock, preview_apply
 from colonnade.operations.backup.making import make_backups
+from colonnade.operations.deploy.release_terms import needs_migration
 from colonnade.operations.opening.opening import lock_site
 from colonnade.operations.serving_site import require_partner
 from colonnade.operations.session import Session
 from colonnade.operations.standby import apps, hand_over, promotion, texts
 from colonnade.operations.standby.caches import empty_caches
 from colonnade.operations.standby.checks import accept_obstacles, read_obstacles
-from colonnade.operations.standby.choices import needs_migration
 from colonnade.operations.standby.decide import Request, Step, next_record, remaining_steps, way_out
 from colonnade.operations.standby.following import (
     await_any_follower,

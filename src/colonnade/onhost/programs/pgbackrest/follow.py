@@ -1,6 +1,7 @@
 """Runs the database of a site that stands by: docs/design/standby.md.
 
 `follow restore` replaces the data by the partner's newest backup. Data with commits of its own is exported first.
+A follower's data stays until the backup has started.
 `follow run` becomes the PostgreSQL that replays the partner's archive.
 `follow checkpoint` lets that PostgreSQL write what it has replayed.
 `follow promote TIMELINE` and `follow replica` end it, and leave data for the next primary or for a replica.
@@ -32,6 +33,7 @@ from colonnade.onhost.lib.wal import history_name, parse_position, timeline_of
 from colonnade.onhost.programs.pgbackrest.alone import OwnData, require_no_patroni
 from colonnade.onhost.programs.pgbackrest.commands import call, log, output, succeeds
 from colonnade.onhost.programs.pgbackrest.replay import LIMITS, begin_program
+from colonnade.onhost.steps.kept_data import discard_kept, keep_data, kept_kind, put_back
 
 # The newest timeline in this site's own folder of the bucket, which the partner may never have known.
 OWN_TIMELINE = f"{STATE}/own-timeline"
@@ -73,20 +75,59 @@ def restore(data: OwnData) -> None:
     histories = output(*own_pgbackrest(data), "repo-ls", "--recurse", r"--filter=\.history$", archive).split()
     newest = max(map(os.path.basename, histories), default="")
     write_atomically(OWN_TIMELINE, newest.removesuffix(".history") + "\n")
-    remove(FOLLOWS)
     call("systemctl", "stop", FOLLOWER)
+    if os.path.exists(FOLLOWS):
+        discard_kept()
+        log("progress: copies the follower's data")
+        keep_data(data.folder, "member")
+    remove(FOLLOWS)
+    flush(STATE)
     if os.path.exists(f"{data.folder}/PG_VERSION") and not os.path.exists(DISPENSABLE):
         export_databases(data)
     write_atomically(DISPENSABLE, "\n")
     call(*AS_POSTGRES, "mkdir", "-p", data.folder, cwd="/")
     os.chmod(data.folder, 0o700)
-    remove(f"{data.folder}/postmaster.pid", FROZEN, f"{STATE}/replayed")
-    data.restore_files("--delta", "--type=standby", "--target-timeline=current", f"--set={choice.label}")
+    remove(FROZEN, f"{STATE}/replayed")
+    try:
+        restore_first_that_starts(data, choice.label)
+    except SystemExit:
+        if kept_kind():
+            put_back(data.folder)
+            begin_following()
+            log("the follower goes on with the data that it had")
+        raise
+    begin_following()
+
+
+def restore_first_that_starts(data: OwnData, newest: str) -> None:
+    """Restores the newest backup, or else the backup before it if that leads as far."""
+    try:
+        restore_backup(data, newest)
+    except SystemExit:
+        log(f"backup {newest} does not start")
+        earlier = data.choose_newest(newest).label
+        restore_backup(data, earlier)
+        log(f"warning: backup {newest} does not start, so {earlier} was restored")
+
+
+def restore_backup(data: OwnData, label: str) -> None:
+    """Restores a backup, and replays its own WAL. Ends the program if the data does not become consistent."""
+    remove(f"{data.folder}/postmaster.pid")
+    data.restore_files("--delta", "--type=default", "--target-timeline=current", f"--set={label}")
     # After a takeover they would make a replica read this site's own archive, and Patroni take the partner's settings.
     call(*AS_POSTGRES, "sed", "-i", r"/^restore_command\|^recovery_target/d", f"{data.folder}/postgresql.auto.conf")
     remove(f"{data.folder}/patroni.dynamic.json")
+    # A follower would wait for ever for WAL that it cannot use.
+    data.recover(recovery_target="immediate", recovery_target_action="shutdown", recovery_target_timeline="current")
+    if data.state() != "shut down in recovery":
+        sys.exit("PostgreSQL has ended before the end of the backup")
+    rename(f"{data.folder}/recovery.signal", f"{data.folder}/standby.signal")
+
+
+def begin_following() -> None:
     write_atomically(FOLLOWS, "\n")
     call("systemctl", "start", FOLLOWER)
+    discard_kept()
 
 
 def export_databases(data: OwnData) -> None:
@@ -135,6 +176,7 @@ def become_follower(data: OwnData) -> None:
 
 
 def stop_following() -> None:
+    discard_kept()
     remove(DISPENSABLE, FOLLOWS)
     flush(STATE)
     call("systemctl", "stop", FOLLOWER)

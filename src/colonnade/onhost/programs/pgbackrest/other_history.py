@@ -12,6 +12,8 @@ from contextlib import suppress
 from colonnade.onhost.lib.commands import output_of
 from colonnade.onhost.programs.pgbackrest.keeper import Settings
 
+# The name of a history file comes just before the segments of its timeline.
+WAL_FILES = "/[0-9A-F]{24}-|[.]history$"
 POSITION = "SELECT system_identifier, pg_walfile_name(pg_current_wal_insert_lsn()) FROM pg_control_system()"
 
 
@@ -37,7 +39,7 @@ def _read_archive(settings: Settings) -> tuple[list[int], dict[str, str]]:
     *_, last = info["db"]
     folder = f"archive/{settings['stanza']}/{last['version']}-{last['id']}"
     checksums = {}
-    for path in output_of(*pgbackrest, "repo-ls", "--recurse", "--filter=/[0-9A-F]{24}-", folder).split():
+    for path in output_of(*pgbackrest, "repo-ls", "--recurse", f"--filter={WAL_FILES}", folder).split():
         segment, _, rest = os.path.basename(path).partition("-")
         checksums[segment] = rest.partition(".")[0]
     return [database["system-id"] for database in info["db"]], checksums

@@ -66,10 +66,10 @@ class Replay:
         """Returns the value that the WAL has demanded so far for a parameter of LIMITS."""
         return int(self.control(LIMITS[limit]) or 0)
 
-    def choose_newest(self) -> Choice:
-        """Returns the backup that leads to the end of the archive, or ends the program."""
+    def choose_newest(self, *skip: str) -> Choice:
+        """Returns the backup that leads to the end of the archive, or ends the program. `skip` are labels."""
         try:
-            choice, warnings = choose_backup(self.settings["stanza"], whole=True)
+            choice, warnings = choose_backup(self.settings["stanza"], whole=True, skip=skip)
         except Failed as failed:
             sys.exit(failed.problem)
         for warning in warnings:

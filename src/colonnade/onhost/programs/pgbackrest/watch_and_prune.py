@@ -51,8 +51,8 @@ LITTLE_ROOM, NO_ROOM = 0.2, 0.1
 OVERDUE = 26 * 3600
 # Seconds after which a backup that failed is tried again.
 RETRY = 3600
-# Of `verify`, `restore --beside` and `deploy --rehearse`, beside PostgreSQL's own folder.
-COPIES = ("/var/lib/postgresql/verification", "/var/lib/postgresql/beside", "/var/lib/postgresql/rehearsal")
+# Of `verify`, `restore --beside`, `deploy --rehearse` and an unfinished restore, beside PostgreSQL's own folder.
+COPIES = tuple(f"/var/lib/postgresql/{name}" for name in ("verification", "beside", "rehearsal", "kept"))
 HELP = {
     "colonnade_backup_storage_up": "1 when the storage of the backups answers",
     "colonnade_backup_oldest_timestamp_seconds": "the database can go back to any second since",

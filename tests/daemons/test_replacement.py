@@ -1,0 +1,105 @@
+"""A restore that fails, its abort, and a new archive: the operations themselves on three members with two keepers."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import nullcontext
+from datetime import UTC, datetime
+from functools import partial
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
+
+import pytest
+
+from colonnade.components.patroni.drains import FOLDER
+from colonnade.components.pgbackrest.api import PUSH_WAL, ROOT
+from colonnade.errors import UserError
+from colonnade.observe.run_probes import run_probes
+from colonnade.onhost.steps.kept_data import KEPT
+from colonnade.operations.restore import abort, new_archive, page, replace_database, restore
+from colonnade.operations.restore.past_restores import read_past_restores
+from colonnade.remote import agent
+from colonnade.remote.connection import Remote, Result
+from colonnade.remote.fleet import Fleet
+from tests.daemons import servers
+from tests.daemons.database import database
+from tests.daemons.servers import AS_POSTGRES, designed_site
+
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
+SYSTEMCTL = f"""#!/bin/sh
+runs() {{ kill -0 "$(cat /run/patroni.pid)" 2>/dev/null; }}
+case $* in
+*is-active\\ patroni) runs ;;
+stop*patroni) ! runs || kill "$(cat /run/patroni.pid)"; while runs; do sleep 0.2; done ;;
+start*patroni)
+    setsid env --default-signal {AS_POSTGRES} /usr/local/bin/patroni {FOLDER} </dev/null >>/run/patroni.log 2>&1 &
+    echo $! >/run/patroni.pid ;;
+esac
+"""
+SYSTEMD_RUN = '#!/bin/sh\nwhile [ "${1#--}" != "$1" ]; do shift; done\nexec "$@" >>/run/patroni.log 2>&1\n'
+
+
+class InContainer(Remote):
+    """Its `connection` is a container."""
+
+    async def run(self, words, stdin=b""):
+        done = await asyncio.to_thread(self.connection.attempt, f"set +e; {words}", stdin)
+        return Result(done.returncode, done.stdout, done.stderr)
+
+
+async def exchange(remote, name, request, modules=()):
+    return await remote.require(agent.COMMAND, name, agent.opening(remote) + agent._line(request, modules, more=False))
+
+
+@pytest.fixture
+def site(root, tmp_path, monkeypatch):
+    """Yields the database, a session without apps or load balancers, and the fleet."""
+    monkeypatch.setattr(servers, "COMPONENTS", (*servers.COMPONENTS, "pgbackrest", "databases"))
+    layout = designed_site(tmp_path, "abc").layout
+    with database(root, tmp_path) as running:
+        for member in running.await_whole():
+            member.write("/usr/local/bin/systemctl", SYSTEMCTL)
+            member.write("/usr/local/bin/systemd-run", SYSTEMD_RUN)
+            member.start("pgbackrest", f"{AS_POSTGRES} pgbackrest server")
+            member.sql(f"ALTER SYSTEM SET archive_command = '{PUSH_WAL} %p'", "SELECT pg_reload_conf()")
+        fleet = Fleet({s.name: InContainer(s, running.members[s.name], sudo=False) for s in layout.site.servers})
+        for module in (restore, abort, new_archive):
+            monkeypatch.setattr(module, "open_operation", lambda *_, **__: nullcontext(fleet))
+        monkeypatch.setattr(agent, "exchange", exchange)
+        monkeypatch.setattr(page, "switch_maintenance", AsyncMock())
+        monkeypatch.setattr(restore, "_app_servers", lambda *_: [])
+        monkeypatch.setattr(replace_database, "run_probes", partial(run_probes, components=("patroni",)))
+        yield running, SimpleNamespace(site=layout.site, layout=lambda: layout, log=print), fleet
+
+
+def assert_rows(running, expected):
+    members = running.await_whole()
+    assert [member.sql("SELECT sum(n) FROM rows") for member in members] == [str(expected)] * 3
+    assert not any(member.succeeds(f"test -e {KEPT}") for member in members)
+
+
+def test_the_data_outlives_a_damaged_backup_and_a_new_archive(site):
+    running, session, fleet = site
+    (primary, *_), (a, b, _) = running.await_whole(), running.members.values()
+    primary.run(f"{AS_POSTGRES} pgbackrest --stanza=colonnade --lock-path=/tmp/creation stanza-create")
+    for keeper in (a, b):
+        keeper.run(f"{ROOT}/backup")
+    b.run("truncate -s 9 /var/lib/pgbackrest/backup/colonnade/*F/bundle/*")
+    primary.sql("CREATE TABLE rows AS SELECT 1 AS n FROM pg_sleep(1)")
+    moment = datetime.now(UTC)
+    primary.sql("INSERT INTO rows VALUES (2)")
+
+    with pytest.raises(UserError, match=r"--skip-backup \S+F: the backup \S+F loses nothing more.*restore --abort"):
+        asyncio.run(restore.restore_in_place(session, restore.RestoreRequest(moment), yes=True))
+    asyncio.run(abort.abort_restore(session, yes=True))
+    assert_rows(running, 3)
+    assert asyncio.run(read_past_restores(fleet)) == ()
+
+    damaged = b.run("basename /var/lib/pgbackrest/backup/colonnade/*F")
+    asyncio.run(restore.restore_in_place(session, restore.RestoreRequest(moment, skip=(damaged,)), yes=True))
+    assert_rows(running, 1)
+
+    asyncio.run(new_archive.begin_new_archive(session, yes=True))
+    assert_rows(running, 1)
+    for keeper in (a, b):
+        keeper.run(f"{ROOT}/backup; ls /var/lib/pgbackrest/archive/colonnade/*-2")
