@@ -4,7 +4,7 @@ from itertools import islice
 
 import pytest
 
-from tests.lab.life.generator import generate, possible, shorten
+from tests.lab.life.generator import closing_steps, generate, possible, shorten
 from tests.lab.life.model import Site
 from tests.lab.life.steps import parse_steps
 
@@ -51,3 +51,12 @@ def test_a_failing_life_is_shortened_to_the_steps_that_it_needs():
     shortened = shorten(parse_steps("\n".join(lines.values())), Site(), still_fails)
     assert list(map(str, shortened)) == [*needed[:2], "12 set-secret", *needed[2:]]
     assert len(tries) < len(lines), "each try takes minutes in the lab"
+
+
+@pytest.mark.parametrize("seed", range(5))
+def test_a_life_can_end_with_a_restore_after_any_step(seed):
+    site = Site()
+    for step in life(seed, 20):
+        site = step.result(site)
+        closing = list(closing_steps(site, step.number + 1))
+        assert possible(closing, site) == closing and closing[-1].name == "restore"

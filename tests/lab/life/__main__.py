@@ -10,7 +10,7 @@ from pathlib import Path
 from time import monotonic
 
 from tests.lab.life.generator import generate, possible, shorten
-from tests.lab.life.lives import life_in, live
+from tests.lab.life.lives import life_in, live, with_last_restore
 from tests.lab.life.model import Site
 from tests.lab.life.observer import PATIENCE, Violation
 from tests.lab.life.steps import STEPS, parse_steps
@@ -73,6 +73,9 @@ def main() -> None:
             steps = [step for step in steps if step.number >= number]
             assert possible(steps, life.site) == steps, f"only these can happen: {possible(steps, life.site)}"
         steps = takewhile(lambda _: monotonic() < deadline, islice(steps, options.steps))
+        # A kept life goes on, and a replay has the steps of its file alone.
+        if options.verb == "run" and not options.keep:
+            steps = with_last_restore(life, steps)
         live(life, steps, origin, go_on=options.go_on)
         print(f"passed: {len(life.steps)} steps")
 

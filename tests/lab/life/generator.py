@@ -53,6 +53,17 @@ def _choose(random: Random, weights: dict[type[Step], float], site: Site, number
     return entry(number, **arguments, interrupt=seconds if is_interrupted else 0.0, by_colleague=by_colleague)
 
 
+def closing_steps(site: Site, number: int) -> Iterator[Step]:
+    """Yield the steps that make the site whole, and then restore its newest backup to the end of the last step."""
+    for entry in (STEPS[name] for name in ("kill-old", "stop-detached", "start", "undrain")):
+        for arguments in choices(entry, site, number)[:1]:
+            step = entry(number, **arguments)
+            yield step
+            site, number = step.result(site), number + 1
+    if site.moments and "restore" not in site.without:
+        yield STEPS["restore"](number, to=max(site.moments))
+
+
 def possible(steps: Iterable[Step], site: Site) -> list[Step]:
     """Return the steps without those that cannot happen, such as a rollback to a version that was never deployed."""
     kept = []

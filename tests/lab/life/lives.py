@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+from tests.lab.life.generator import closing_steps
 from tests.lab.life.model import Site
 from tests.lab.life.observer import Violation
 from tests.lab.life.runner import SAVED, Life
@@ -54,6 +55,17 @@ def live(life: Life, steps: Iterable[Step], origin: str, *, go_on: bool = False)
         raise failure
 
 
+def with_last_restore(life: Life, steps: Iterable[Step]) -> Iterator[Step]:
+    """Yield the steps, and then a restore of the newest backup, whose data is compared with the ledger."""
+    undoing = None
+    for step in steps:
+        undoing = step.undoing(life.site)
+        yield step
+    if life.steps:
+        yield from [undoing] if undoing else []
+        yield from closing_steps(life.site, life.steps[-1].number + 1)
+
+
 def take_tour(file: Path, folder: Path) -> None:
     with life_in(folder) as life:
-        live(life, parse_steps(file.read_text()), file.name, go_on=True)
+        live(life, with_last_restore(life, parse_steps(file.read_text())), file.name, go_on=True)

@@ -134,6 +134,7 @@ class Site:
     settings: dict[str, str] = field(default_factory=lambda: first_values(SITE_SETTINGS))
     token: str = "0"
     has_colleague: bool = False
+    has_bucket: bool = False
     has_public_ca: bool = False
     """Whether the lab's public CA signs the certificates that visitors see."""
     servers: tuple[str, ...] = ("a", "b", "c")

@@ -38,6 +38,8 @@ COMMON_KEYS = {
     "secret_key_length": "64",
     "processes.queue.command": '"python3 ledger.py process"',
     "processes.queue.drain": "5",
+    "processes.queue.health": '"true"',
+    "restart_after_failover": "true",
     # Longer than a process with a flaw stays up.
     "processes.queue.settle": "6",
     "jobs.tick.command": '"python3 ledger.py job"',
@@ -108,6 +110,8 @@ def write_site(site: Site) -> str:
     lines = ['name = "life-${COLONNADE_TEST_SUFFIX:-test}"', f'domain = "{host("web")}"']
     lines += [] if site.is_single else ['vip = "10.0.0.100"']
     lines += [f"{key} = {value}" for key, value in {"ssh.timeout": SSH_TIMEOUT, **site.settings}.items()]
+    if site.has_bucket:
+        lines += ['backups = { bucket = "life", endpoint = "s3.example.com", access_key = "ID", secret_key = "KEY" }']
     if site.has_public_ca:
         # With the redirect, the lab's name server knows all names below DOMAIN, also those of later apps.
         lines += ['certificates.from = "letsencrypt"', f'redirects."{DOMAIN}" = "{host("web")}"']

@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import fields
 
 from tests.lab.life.step import Step
-from tests.lab.life.steps import data, interruptions, old_copies, placement, releases, servers, spec, team
+from tests.lab.life.steps import data, interruptions, old_copies, placement, releases, resets, servers, spec, team
 
 STEPS: dict[str, type[Step]] = {
     entry.name: entry
-    for module in (spec, releases, interruptions, old_copies, servers, data, placement, team)
+    for module in (spec, releases, interruptions, old_copies, servers, data, resets, placement, team)
     for entry in vars(module).values()
     if isinstance(entry, type) and issubclass(entry, Step) and hasattr(entry, "name")
 }

@@ -20,10 +20,15 @@ class Create(Step):
     name, commands, changes_machines = "create", ("lab up", "secrets set"), True
     servers: int = 3
     apps: int = 2
+    bucket: bool = False
 
     @classmethod
     def choices(cls, site, number):
-        return [] if site.apps else [{}, {}, {"apps": 1}, {"servers": 1}, {"servers": 1, "apps": 1}]
+        return (
+            []
+            if site.apps
+            else [{}, {}, {"apps": 1}, {"servers": 1}, {"servers": 1, "apps": 1}, {"servers": 1, "bucket": True}]
+        )
 
     def script(self, site):
         site = self.result(site)
@@ -34,7 +39,7 @@ class Create(Step):
         return Script("colonnade lab up", [*before, *secrets, "colonnade lab down"])
 
     def change(self, site):
-        site.servers = site.servers[: self.servers]
+        site.servers, site.has_bucket = site.servers[: self.servers], self.bucket
         for name in NAMES[: self.apps]:
             site.apps[name] = App(name, name)
             site.deploy(name, self.number)
