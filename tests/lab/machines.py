@@ -22,7 +22,7 @@ def on(site: LabSite, server: str, command: str, user: str = "root") -> str:
     login = _login(site, server, user)
 
     async def run() -> tuple[int, bytes, bytes]:
-        return await (await site.connections.remote(*login)).run(f"exec bash -c {shlex.quote(command)}")
+        return await (await site.connections.remote(*login)).run(f"exec bash --norc -c {shlex.quote(command)}")
 
     status, output, error = complete(run())
     assert status == 0, (output + error).decode()

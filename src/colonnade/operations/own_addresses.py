@@ -40,7 +40,7 @@ def _refuse_examples(loaded: Loaded) -> None:
     if not examples:
         return
     # Here, not above: a refusal of `scale` needs no SSH.
-    from colonnade.remote.login import has_host_key
+    from colonnade.remote.refusals import has_host_key
 
     # Some test networks do use these ranges. Their servers have answered this computer before.
     measured = known_facts(loaded.state, {})

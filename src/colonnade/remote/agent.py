@@ -19,6 +19,7 @@ from typing import Any, ParamSpec, TypeVar
 from colonnade.errors import UserError
 from colonnade.model.sources import needed_modules, source_text, without_comments
 from colonnade.remote.connection import AgentProcess, KeyRemote, Remote
+from colonnade.remote.greeting import NOT_RUN
 from colonnade.remote.login import LoginRefused, unreachable
 from colonnade.version import VERSION
 
@@ -186,7 +187,7 @@ def _source(module: str) -> str:
 
 
 def parse_answer(remote: Remote, line: bytes) -> Any:
-    """Returns a line of the agent as a value. Raises UserError for a text that the login has printed before it."""
+    """Returns a line of the agent as a value. Raises UserError for a text that the login has printed late."""
     try:
         return json.loads(line)
     except ValueError as error:
@@ -199,10 +200,7 @@ def _foreign_text(remote: Remote, line: bytes) -> UserError:
         return unreachable(remote.server, "the connection was lost", "run the command again")
     # After a text without a line break comes the answer, which may have secrets.
     problem = f"the login prints a text of its own: {text.partition('{')[0][:200]!r}"
-    if other := OTHER_USER.search(text):
-        return LoginRefused(remote.server, problem, f'user = "{other[1]}" in [ssh]')
-    hint = "let ~/.bashrc on the server print only in a terminal; if the text names another user, set user in [ssh]"
-    return LoginRefused(remote.server, problem, hint)
+    return UserError(remote.server.name, problem, "let ~/.bashrc on the server print only in a terminal")
 
 
 def _result(remote: Remote, line: bytes) -> Any:
@@ -224,6 +222,10 @@ async def _ended(remote: Remote, name: str, agent_process: AgentProcess) -> User
 
 def agent_error(remote: Remote, step: str, error: bytes) -> UserError:
     text = error.decode(errors="replace").strip()
+    if printed := text.partition(NOT_RUN)[2]:
+        other = OTHER_USER.search(printed)
+        hint = f'user = "{other[1]}" in [ssh]' if other else "set user in [ssh] to the user of the server's image"
+        return LoginRefused(remote.server, f"{NOT_RUN}{printed[:200]!r}", hint)
     for words, problem, hint in CAUSES:
         if re.search(words, text):
             return UserError(remote.server.name, problem, hint)

@@ -9,6 +9,7 @@ import asyncio
 from time import monotonic
 from typing import Any
 
+from colonnade.remote.greeting import NOT_RUN, Greeting, GreetingFilter
 from colonnade.remote.ssh_library import asyncssh
 
 # A command that runs, and its pipes.
@@ -25,8 +26,9 @@ class Channels:
         self._connection = connection
         self._spare: _Spare | None = None
 
-    async def start(self, command: str) -> Process:
+    async def start(self, command: str, greeting: Greeting | None = None) -> Process:
         """Starts a command, and opens the channel for the next one meanwhile."""
+        output = GreetingFilter(greeting or Greeting(is_possible=False), command)
         spare: _Spare | None = self._spare or _Spare(self._connection)
         self._spare = following = _Spare(self._connection)
         while spare:
@@ -35,16 +37,38 @@ class Channels:
                 if monotonic() - spare.answered_at > FRESH_SECONDS:
                     await following.answered.wait()
                 if spare.is_open:
-                    return await spare.start(command)
+                    return await spare.start(output)
             finally:
                 spare.close_unless_started()
             # The server had no session left for that channel. A session that is free by now went to a later one.
             spare, self._spare = self._spare, None
         # This raises the reason, unless a session has ended meanwhile.
-        return await self._connection.create_process(command, encoding=None)
+        process = _Filtered(output)
+        await self._connection.create_session(lambda: process, output.command, encoding=None)
+        return process
 
 
-class _Spare(asyncssh.SSHClientProcess[bytes]):
+class _Filtered(asyncssh.SSHClientProcess[bytes]):
+    """A process without the login's greeting. What a login prints instead of running the command is an error text."""
+
+    def __init__(self, output: GreetingFilter | None = None) -> None:
+        super().__init__()
+        self._output = output
+
+    def data_received(self, data: bytes, datatype: int | None) -> None:
+        if self._output and datatype is None:
+            data = self._output.output_in(data)
+        if data:
+            super().data_received(data, datatype)
+
+    def eof_received(self) -> bool:
+        if self._output and self._output.held:
+            super().data_received(NOT_RUN.encode() + self._output.held, asyncssh.EXTENDED_DATA_STDERR)
+            self._output = None
+        return super().eof_received()
+
+
+class _Spare(_Filtered):
     """A session that waits for its command.
 
     asyncssh opens a channel and sends the command in one call, so this class holds back the channel's request `exec`.
@@ -62,8 +86,9 @@ class _Spare(asyncssh.SSHClientProcess[bytes]):
     def is_open(self) -> bool:
         return self._is_waiting and not self.is_closing()
 
-    async def start(self, command: str) -> Process:
-        self._wanted.set_result(command)
+    async def start(self, output: GreetingFilter) -> Process:
+        self._output = output
+        self._wanted.set_result(output.command)
         await self._session
         return self
 

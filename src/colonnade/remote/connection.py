@@ -14,6 +14,7 @@ from colonnade.errors import UserError
 from colonnade.model.deploy_key import COMMAND
 from colonnade.model.site import Access, Server
 from colonnade.remote.channels import Channels, Process
+from colonnade.remote.greeting import Greeting
 from colonnade.remote.login import log_in, unreachable
 from colonnade.remote.ssh_library import asyncssh
 
@@ -79,6 +80,7 @@ class Remote:
     server: Server
     connection: asyncssh.SSHClientConnection
     sudo: bool
+    greeting: Greeting = field(default_factory=lambda: Greeting(is_possible=False), repr=False)
     _idle: dict[str, list[AgentProcess]] = field(default_factory=dict, repr=False)
     _channels: Channels | None = field(default=None, repr=False)
 
@@ -96,7 +98,7 @@ class Remote:
     async def start(self, command: str) -> Process:
         """Starts what `command` or `shell` has returned."""
         self._channels = self._channels or Channels(self.connection)
-        return await self._channels.start(command)
+        return await self._channels.start(command, self.greeting)
 
     @asynccontextmanager
     async def _running(self, words: str) -> AsyncIterator[Process]:
@@ -270,4 +272,10 @@ async def connect(server: Server, access: Access) -> AsyncIterator[Remote]:
     async with AsyncExitStack() as way:
         connection = await log_in(server, access, way)
         async with connection:
-            yield (KeyRemote if access.deploy_key else Remote)(server, connection, sudo=access.user != "root")
+            sudo = access.user != "root"
+            # A deploy key has an account of its own, whose forced command would print no mark.
+            yield (
+                KeyRemote(server, connection, sudo)
+                if access.deploy_key
+                else Remote(server, connection, sudo, Greeting())
+            )

@@ -4,20 +4,39 @@ from __future__ import annotations
 
 import asyncio
 import shlex
-from contextlib import AsyncExitStack, suppress
+from contextlib import AsyncExitStack
 from pathlib import Path
-from tempfile import NamedTemporaryFile
+from socket import gaierror
+from tempfile import TemporaryDirectory
+from typing import Any
 
 from colonnade.errors import Exit, UserError
-from colonnade.model.site import Access, Server
+from colonnade.model.site import SSH_PORT, Access, Server
 from colonnade.remote import waiting
 from colonnade.remote.jump import end_login, jump
-from colonnade.remote.ssh_config import names_agent_by_variable, resolved_config
+from colonnade.remote.refusals import explain_host_key, explain_refused_login, needs_agent, public_half
+from colonnade.remote.ssh_config import names_agent_by_variable, split_jump, usable_host_keys, write_resolved_config
 from colonnade.remote.ssh_library import asyncssh
 
 # A server that has not accepted the connection by then is unreachable: its kernel does that, however busy it is.
 CONNECT_TIMEOUT = 5.0
-KNOWN_HOSTS = Path("~/.ssh/known_hosts")
+# A ProxyCommand does not say whether it is slow or the server is off, so it gets this share of the site's timeout.
+PROXY_SHARE = 1 / 3
+
+
+Options = dict[str, Any]
+
+
+class _JumpFailed(Exception):
+    """The login to a host of ProxyJump has failed. The exception's cause says why."""
+
+    def __init__(self, hop: str) -> None:
+        super().__init__(hop)
+        self.hop = hop
+
+
+class _JumpUntrusted(_JumpFailed):
+    """asyncssh does not trust the jump host's key. ssh may."""
 
 
 class LoginRefused(UserError):
@@ -70,6 +89,8 @@ def login_options(access: Access) -> dict[str, object]:
         "keepalive_interval": 5,
         "keepalive_count_max": 3,
         "compression_algs": None,
+        # Only for a command that asks for a terminal, whatever RequestTTY says.
+        "request_pty": True,
     }
     if access.deploy_key:
         options |= {"client_keys": [access.deploy_key.encode()], "agent_path": None}
@@ -86,63 +107,90 @@ def login_options(access: Access) -> dict[str, object]:
 
 def _key_options(key: Path) -> dict[str, object]:
     """Servers refuse a login after a few keys: the agent's others must not come first."""
-    public = key.with_name(f"{key.name}.pub")
-    if public.exists() and (public.read_bytes().startswith(b"sk-") or _has_passphrase(key)):
-        # Unlocked, it is in the agent, which also speaks to security keys.
+    public = public_half(key)
+    if public.exists() and needs_agent(key):
         return {"client_keys": [], "agent_identities": [str(public)]}
     return {"client_keys": [str(key)], "agent_path": None}
 
 
-def _has_passphrase(key: Path) -> bool:
-    try:
-        asyncssh.read_private_key(str(key))
-    except asyncssh.KeyImportError as error:
-        return "passphrase" in str(error).lower()
-    except OSError:
-        return False
-    return False
-
-
 async def _open(server: Server, access: Access, tunnel: object = ()) -> asyncssh.SSHClientConnection:
     try:
-        return await _connect_as_configured(server, access, tunnel)
+        return await _connect_as_configured(server, access, {**login_options(access), "tunnel": tunnel})
+    except _JumpFailed as error:
+        hint = f"ssh {shlex.quote(f'ssh://{error.hop}')}; if that asks for a passphrase: ssh-add"
+        raise unreachable(server, f"the login to its jump host {error.hop} failed: {error.__cause__}", hint) from error
     except asyncssh.HostKeyNotVerifiable as error:
-        raise _host_key_refused(server, access) from error
+        raise unreachable(server, *await asyncio.to_thread(explain_host_key, server, access)) from error
     except asyncssh.PermissionDenied as error:
-        problem = f"login as {access.user} was refused"
-        hint = "an operator must apply deploy_keys first" if access.deploy_key else "add your public key on the server"
-        raise unreachable(server, problem, hint) from error
+        raise LoginRefused(server, *await explain_refused_login(server, access)) from error
     except (ValueError, OSError, asyncssh.Error) as error:
-        raise _not_opened(server, error) from error
+        raise _not_opened(server, access, error) from error
 
 
-async def _connect_as_configured(server: Server, access: Access, tunnel: object) -> asyncssh.SSHClientConnection:
+async def _connect_as_configured(server: Server, access: Access, options: Options) -> asyncssh.SSHClientConnection:
     """ssh reads the user's configuration only where asyncssh cannot: that takes a process for each server."""
-    refusal = None
-    if not (access.user_config and names_agent_by_variable()):
+    if not access.user_config:
+        return await _connect(server, access, server.ssh_host, options)
+    refusal: Exception = ValueError("`ssh -G` cannot read them")
+    if not names_agent_by_variable():
         try:
-            return await _connect(server, access, tunnel)
-        except (ValueError, FileNotFoundError) as error:
+            return await _connect_by_jumps(server, access, server.ssh_host, options)
+        except (ValueError, FileNotFoundError, asyncssh.HostKeyNotVerifiable, _JumpUntrusted) as error:
             refusal = error
-    config = await asyncio.to_thread(resolved_config, server.ssh_host, access.user) if access.user_config else None
-    if config is None:
-        raise refusal or ValueError("`ssh -G` cannot read them")
-    with NamedTemporaryFile("w", prefix="colonnade-") as file:
-        file.write(config)
-        file.flush()
-        return await _connect(server, access, tunnel, config=[file.name])
+    with TemporaryDirectory(prefix="colonnade-") as folder:
+        config = await asyncio.to_thread(write_resolved_config, server.ssh_host, access.user, Path(folder))
+        if config is None:
+            raise refusal
+        options = {**options, "config": [config]}
+        if access.known_hosts:
+            options["known_hosts"] = asyncssh.import_known_hosts(usable_host_keys([access.known_hosts]))
+        return await _connect_by_jumps(server, access, server.ssh_host, options)
 
 
-async def _connect(server: Server, access: Access, tunnel: object, **more: object) -> asyncssh.SSHClientConnection:
+async def _connect_by_jumps(
+    server: Server, access: Access, host: str, options: Options, passed: tuple[str, ...] = ()
+) -> asyncssh.SSHClientConnection:
+    """Logs in to each host of ProxyJump first. Each login has its own time limits: a key may wait for a touch."""
+    routing = {name: options.get(name, ()) for name in ("config", "username", "port", "tunnel")}
+    route = await asyncssh.SSHClientConnectionOptions.construct(host=host, client_keys=None, **routing)
+    if not isinstance(route.tunnel, str):
+        return await _connect(server, access, host, options, by_command=bool(route.proxy_command and not route.tunnel))
+    earlier, _, hop = route.tunnel.rpartition(",")
+    if hop in passed:
+        raise ValueError(f"ProxyJump leads to {hop} through itself")
+    user, hop_host, port = split_jump(hop)
+    hop_options = {"config": routing["config"], "username": user or (), "port": port or (), "tunnel": earlier or ()}
+    try:
+        tunnel = await _connect_by_jumps(server, access, hop_host, hop_options, (*passed, hop))
+    except asyncssh.HostKeyNotVerifiable as error:
+        raise _JumpUntrusted(hop) from error
+    except (asyncssh.Error, ConnectionError, gaierror) as error:
+        raise _JumpFailed(hop) from error
+    try:
+        connection = await _connect(server, access, host, {**options, "tunnel": tunnel})
+    except BaseException:
+        tunnel.close()
+        raise
+    # So that it closes with the connection.
+    connection.set_tunnel(tunnel)
+    return connection
+
+
+async def _connect(
+    server: Server, access: Access, host: str, options: Options, *, by_command: bool = False
+) -> asyncssh.SSHClientConnection:
     """Gives up soon on a server that is off, and waits for a busy one while its login makes progress."""
     login, wait = _Login(), waiting.Wait(access.timeout, 0, waiting.on_slow_login)
-    options = {"tunnel": tunnel, "client_factory": lambda: login, **login_options(access), **more}
-    attempt = asyncio.ensure_future(asyncssh.connect(server.ssh_host, **options))
+    silence, hint = CONNECT_TIMEOUT, _port_hint(access) or "is it on?"
+    if by_command:
+        silence = max(CONNECT_TIMEOUT, access.timeout * PROXY_SHARE)
+        hint = "switch it on; if its ProxyCommand needs longer, raise timeout in [ssh]"
+    attempt = asyncio.ensure_future(asyncssh.connect(host, client_factory=lambda: login, **options))
     try:
-        await asyncio.wait([attempt], timeout=CONNECT_TIMEOUT)
+        await asyncio.wait([attempt], timeout=silence)
         while not attempt.done():
             if not login.awaited:
-                raise unreachable(server, f"no answer on {server.ssh_host} in {CONNECT_TIMEOUT:.0f} s", "is it on?")
+                raise unreachable(server, f"no answer on {host} in {silence:.0f} s", hint)
             if wait.is_over({server.name: f"the login is slow: waiting for {login.awaited}"}):
                 problem = f"accepts connections, but the login waited {access.timeout} s for {login.awaited}"
                 raise unreachable(server, problem, "it is overloaded or hangs; to wait longer, raise timeout in [ssh]")
@@ -153,7 +201,13 @@ async def _connect(server: Server, access: Access, tunnel: object, **more: objec
     return attempt.result()
 
 
-def _not_opened(server: Server, error: Exception) -> UserError:
+def _port_hint(access: Access) -> str:
+    if access.port in (None, SSH_PORT):
+        return ""
+    return f"switch it on; if sshd is still on port {SSH_PORT}, first apply port = [{SSH_PORT}, {access.port}] in [ssh]"
+
+
+def _not_opened(server: Server, access: Access, error: Exception) -> UserError:
     problem = str(error) or type(error).__name__
     if isinstance(error, ValueError) and "passphrase" in problem.lower():
         return unreachable(server, "the SSH key has a passphrase", "ssh-add it, and keep its .pub file beside it")
@@ -165,29 +219,4 @@ def _not_opened(server: Server, error: Exception) -> UserError:
         return unreachable(
             server, f"the SSH settings cannot be used: {problem}", "see ~/.ssh/config and [ssh] in the spec"
         )
-    return unreachable(server, problem, "is it on, and is SSH open to you?")
-
-
-def _host_key_refused(server: Server, access: Access) -> UserError:
-    file, host = access.known_hosts or KNOWN_HOSTS, server.ssh_host
-    if has_host_key(server, access):
-        return unreachable(
-            server,
-            f"the host key of {host} is not the one in {file}",
-            f"if the server was reinstalled, replace its line there: ssh-keygen -R {host}; "
-            "if it was not, another machine answers in its place",
-        )
-    way = "" if access.is_direct(server) else f"-J {access.user}@{access.via[0].ssh_host} "
-    if access.known_hosts:
-        way = f"-o {shlex.quote(f'UserKnownHostsFile={file}')} {way}"
-    return unreachable(
-        server, f"{file} has no host key of {host}", f"log in once and accept it: ssh {way}{access.user}@{host}"
-    )
-
-
-def has_host_key(server: Server, access: Access) -> bool:
-    """Return whether the operator has accepted a host key for the server."""
-    file = access.known_hosts or KNOWN_HOSTS
-    with suppress(OSError, ValueError):
-        return any(asyncssh.match_known_hosts(str(file.expanduser()), server.ssh_host, "", None))
-    return False
+    return unreachable(server, problem, _port_hint(access) or "is it on, and is SSH open to you?")

@@ -18,7 +18,7 @@ class LoginEnds(NamedTuple):
 
 async def read_login_ends(remote: Remote) -> LoginEnds:
     # Not through sudo, which removes the variable.
-    return parse_login_ends(str((await remote.connection.run("echo $SSH_CLIENT")).stdout))
+    return parse_login_ends(str((await remote.connection.run("echo; echo $SSH_CLIENT")).stdout))
 
 
 def parse_login_ends(text: str) -> LoginEnds:

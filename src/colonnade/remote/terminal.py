@@ -12,7 +12,7 @@ import threading
 import tty
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext, suppress
-from typing import Any, BinaryIO
+from typing import BinaryIO
 
 import asyncssh
 
@@ -28,11 +28,8 @@ def on_terminal() -> bool:
 
 async def run_in_terminal(remote: Remote, words: str, *, terminal: bool) -> int:
     """The command's exit status. UserError when the connection is lost meanwhile."""
-    options: dict[str, Any] = {}
-    if terminal:
-        options = {"term_type": os.environ.get("TERM", "dumb"), "term_size": tuple(shutil.get_terminal_size())}
     try:
-        async with remote.connection.create_process(remote.command(words), encoding=None, **options) as process:
+        async with await _start(remote, remote.command(words), terminal=terminal) as process:
             with _raw() if terminal else nullcontext():
                 _forward_input(process)
                 if terminal:
@@ -47,6 +44,13 @@ async def run_in_terminal(remote: Remote, words: str, *, terminal: bool) -> int:
     if process.returncode is None or process.returncode < 0:
         raise unreachable(remote.server, "the connection was lost", "the command was stopped")
     return process.returncode
+
+
+async def _start(remote: Remote, command: str, *, terminal: bool) -> asyncssh.SSHClientProcess[bytes]:
+    if not terminal:
+        return await remote.start(command)
+    kind, size = os.environ.get("TERM", "dumb"), tuple(shutil.get_terminal_size())
+    return await remote.connection.create_process(command, encoding=None, term_type=kind, term_size=size)
 
 
 async def _copy(source: asyncssh.SSHReader[bytes], target: BinaryIO) -> None:

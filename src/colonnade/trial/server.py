@@ -14,7 +14,8 @@ from colonnade.apply.steps import apply_changes
 from colonnade.errors import Exit, UserError
 from colonnade.model.actual import Actual
 from colonnade.model.plan import GENERATION
-from colonnade.model.site import Access, Server
+from colonnade.model.site import SSH_PORT, Access, Server
+from colonnade.onhost.steps.content import read_texts
 from colonnade.onhost.steps.trial_server import Host, read_host, write_mark
 from colonnade.operations.deploy.fetch_programs import fetch_programs
 from colonnade.operations.operator import Operator
@@ -22,10 +23,11 @@ from colonnade.operations.session import Session
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote, connect
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.login import LoginRefused
+from colonnade.remote.login_ends import read_login_ends
+from colonnade.remote.ssh_config import configured_user, read_settings
 from colonnade.spec import Loaded, load
 from colonnade.trial.site import NAME, ROLES, trial_design, trial_session, without_programs
-
-SSH_PORT = "22"
 
 
 @dataclass(frozen=True)
@@ -45,9 +47,10 @@ async def find_host(host: str, spec: Loaded, operator: Operator, *, may_begin: b
     if not name or name.startswith("-"):
         raise UserError("--on", f"expected HOST or USER@HOST, got {host!r}", exit_code=Exit.USAGE)
     # With the keys of [ssh], in place of which the lab has its own.
-    access = load(spec.path).site.access
-    access = replace(access, user=user or access.user, via=())
-    async with connect(Server(name, name, ROLES, ssh=name), access) as remote:
+    access = replace(load(spec.path).site.access, via=())
+    server = Server(name, name, ROLES, ssh=name)
+    access = await find_access(server, access, user)
+    async with connect(server, access) as remote:
         found = await ask(remote, read_host)
         if not found["addresses"]:
             raise UserError(name, "has no address but loopback; nothing was changed", "give it a network")
@@ -66,6 +69,27 @@ async def find_host(host: str, spec: Loaded, operator: Operator, *, may_begin: b
     return target
 
 
+async def find_access(server: Server, access: Access, user: str) -> Access:
+    """Returns how to log in to a server outside the spec. Where `[ssh] user` is refused, ssh's own user counts."""
+    if dict(read_settings(server.ssh_host) or ()).get("port") not in (None, str(SSH_PORT)):
+        access = replace(access, port=None)
+    try:
+        return await _with_sshd_port(server, replace(access, user=user or access.user))
+    except LoginRefused:
+        alias_user = configured_user(server.ssh_host)
+        if user or alias_user in ("", access.user):
+            raise
+    return await _with_sshd_port(server, replace(access, user=alias_user))
+
+
+async def _with_sshd_port(server: Server, access: Access) -> Access:
+    """Returns the access with the port that has to stay open. Raises LoginRefused unless the user can run commands."""
+    async with connect(server, access) as remote:
+        await ask(remote, read_texts, paths=[])
+        port = (await read_login_ends(remote)).port
+    return replace(access, sshd_ports=() if port in (0, SSH_PORT) else (port,))
+
+
 def require_unused(name: str, host: Host, mark: str) -> None:
     """Raises UserError for a server that has a site, or the trial of another folder."""
     if host["mark"] == mark or not (host["mark"] or host["has_site"]):
@@ -75,11 +99,6 @@ def require_unused(name: str, host: Host, mark: str) -> None:
 
 
 async def _require_fit(session: Session, remote: Remote) -> None:
-    # Not through sudo, which removes the variable.
-    port = str((await remote.connection.run("echo $SSH_CONNECTION")).stdout).split()[-1:]
-    if port not in ([], [SSH_PORT]):
-        problem = f"sshd listens on port {port[0]}, which the firewall would close; nothing was changed"
-        raise UserError(remote.server.ssh_host, problem, f"let sshd listen on port {SSH_PORT}")
     actual = {NAME: await measure(session, Fleet({NAME: remote}))}
     design = trial_design(without_programs(session).known_design())
     require_supported_debian(design, actual)

@@ -16,6 +16,7 @@ import pytest
 from colonnade.drill.sql import relay as module
 from colonnade.drill.sql.relay import PORT, SqlRelay, open_relay
 from colonnade.model.site import Access, Role, Server
+from colonnade.remote.greeting import Greeting
 
 pytestmark = pytest.mark.skipif(not Path("/usr/bin/python3").exists(), reason="Debian's own python3 is not here")
 
@@ -25,6 +26,7 @@ class FakeSsh:
 
     def __init__(self) -> None:
         self.process: Process | None = None
+        self.greeting = Greeting(is_possible=False)
 
     def command(self, words: str) -> str:
         return words

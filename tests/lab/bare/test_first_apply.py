@@ -11,6 +11,7 @@ import pytest
 
 from colonnade.cli.common.session import open_session
 from colonnade.cli.lab import spec_of
+from colonnade.errors import Exit
 from colonnade.lab import network, nspawn, package_source
 from colonnade.lab.spec import Machine
 from tests.lab.connections import complete
@@ -61,6 +62,23 @@ def test_a_bare_machine_has_no_daemon_and_no_preparation_for_one(bare):
     assert {"openssh-server", "python3"} <= set(packages)
     assert not {"haproxy", "nftables", "curl", "dbus", "sudo"} & set(packages)
     on(bare, "a", "test ! -e /etc/postgresql-common && test ! -e /etc/systemd/system-preset")
+
+
+def test_an_active_ufw_stops_the_first_apply_before_any_change(bare):
+    on(
+        bare,
+        "b",
+        "apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install ufw",
+    )
+    on(bare, "b", "ufw logging off && ufw allow 22/tcp && ufw --force enable && systemctl start ufw")
+    try:
+        refused = bare.run("apply", "-e", "lab", check=False, stdin="")
+    finally:
+        on(bare, "b", "ufw disable")
+    assert "b: the other servers reach none of its ports, and ufw.service is active" in refused.stderr
+    assert "ufw disable" in refused.stderr
+    asked = bare.run("apply", "-e", "lab", check=False, stdin="")
+    assert asked.returncode == Exit.NEEDS_CONFIRMATION and "warning" not in asked.stderr, asked.stderr
 
 
 def test_the_first_apply_shows_apts_progress_for_each_server(first_apply):

@@ -35,7 +35,7 @@ HABITS = """set -e
 systemctl disable -q --now ssh.service
 systemctl enable -q --now ssh.socket
 ln -sf /usr/share/zoneinfo/Europe/Berlin /etc/localtime
-sed -i '1i umask 077' ~/.bashrc
+sed -i '1i umask 077; printf Welcome' ~/.bashrc
 """
 CLOUD_INIT = r"""command="echo 'Please login as the user \"admin\" rather than the user \"root\".';echo;exit 142" """
 STRANGERS = ("198.51.100.0/24",)
@@ -51,6 +51,7 @@ def site(tmp_path_factory):
     try:
         lab.up(spec_of(site.session), print)
         on(site, "a", HABITS)
+        complete(site.connections.close())
         yield site
     finally:
         complete(site.connections.close())
@@ -94,21 +95,17 @@ def assert_settled(site):
     assert "nothing to do" in site.run("plan", *LAB).stdout
 
 
-@pytest.mark.parametrize(
-    ("file", "beginning", "advice"),
-    [(".ssh/authorized_keys", CLOUD_INIT, 'user = "admin" in [ssh]'), (".bashrc", "echo Welcome\n", "'Welcome'")],
-    ids=["another user", "bashrc"],
-)
-def test_a_login_that_prints_a_text_gets_advice(site, file, beginning, advice):
-    on(site, "a", f"cp {file} kept && {{ printf %s {shlex.quote(beginning)}; cat kept; }} >{file}")
+def test_a_login_that_names_another_user_is_quoted(site):
+    keys = ".ssh/authorized_keys"
+    on(site, "a", f"cp {keys} kept && {{ printf %s {shlex.quote(CLOUD_INIT)}; cat kept; }} >{keys}")
     try:
         for command in (("check", "--connect"), ("apply", "--yes"), ("status",)):
             done = site.run(*command, *LAB, check=False)
             output = done.stdout + done.stderr
             assert done.returncode and "Traceback" not in output, output
-            assert ("the login prints" if command == ("status",) else advice) in output
+            assert ("Please login as" if command == ("status",) else 'user = "admin" in [ssh]') in output, output
     finally:
-        on(site, "a", f"mv kept {file}")
+        on(site, "a", f"mv kept {keys}")
 
 
 def test_a_first_firewall_that_locks_out_is_removed(site):
@@ -117,12 +114,12 @@ def test_a_first_firewall_that_locks_out_is_removed(site):
     assert on(site, "a", "nft list tables").split() == ["table", "ip", "colonnade_nat"]
 
 
-def test_the_site_serves_with_ssh_socket_a_strict_umask_and_another_time_zone(site):
+def test_the_site_serves_with_ssh_socket_a_greeting_a_strict_umask_and_another_time_zone(site):
     assert "warning" not in site.run("apply", *LAB, "--yes").stderr
     site.run("deploy", *LAB)
     site.await_verdict()
     assert on(site, "a", "date +%Z").startswith("CE")
-    assert on(site, "a", "runuser -u postgres -- psql -Atc 'SHOW timezone'") == "Etc/UTC\n"
+    assert site.run("psql", *LAB, "--", "-Atc", "SHOW timezone", stdin="").stdout == "Etc/UTC\n"
     assert_settled(site)
 
 

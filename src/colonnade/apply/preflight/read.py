@@ -34,7 +34,7 @@ async def read_facts(
     async def read(remote: Remote) -> ServerFacts:
         name = remote.server.name
         asked_at = time()
-        login = await remote.connection.run("echo $(date +%s.%N) $SSH_CLIENT")
+        login = await remote.connection.run("echo; echo $(date +%s.%N) $SSH_CLIENT")
         at, _, client = str(login.stdout).strip().rpartition("\n")[2].partition(" ")
         if not at:
             raise unreachable(remote.server, "the connection was lost", AGAIN)

@@ -14,7 +14,7 @@ from colonnade.model.site import Server, host_port
 def connect(host: str, port: int) -> str:
     """Prints the destination if no connection is made within 5 s. bash opens one by itself."""
     opened = shlex.quote(f"</dev/tcp/{host}/{port}")
-    return f"timeout 5 bash -c {opened} 2>/dev/null || echo {shlex.quote(host_port(host, port))} &"
+    return f"timeout 5 bash --norc -c {opened} 2>/dev/null || echo {shlex.quote(host_port(host, port))} &"
 
 
 def read_destinations(answer: Answer) -> Iterable[Problem]:

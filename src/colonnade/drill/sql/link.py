@@ -9,12 +9,14 @@ import asyncssh
 
 from colonnade.onhost.steps.relay import CLOSE, DATA, OPEN, READY, frame, frames
 from colonnade.remote.connection import Remote
+from colonnade.remote.greeting import GreetingFilter
 
 
 class Link(asyncssh.SSHClientSession[bytes]):
     """Lives as long as its process on the server."""
 
-    def __init__(self) -> None:
+    def __init__(self, output: GreetingFilter) -> None:
+        self._output = output
         self.ready = asyncio.Event()
         self.ended = asyncio.Event()
         self.error = b""
@@ -39,7 +41,7 @@ class Link(asyncssh.SSHClientSession[bytes]):
         if datatype == asyncssh.EXTENDED_DATA_STDERR:
             self.error += data
             return
-        self._buffer += data
+        self._buffer += self._output.output_in(data)
         for kind, channel, body in frames(self._buffer):
             if kind == READY:
                 self.ready.set()
@@ -92,6 +94,7 @@ class Carried(asyncio.Protocol):
 
 async def start(remote: Remote, command: str, payload: bytes) -> Link:
     """Runs the relay; asyncssh.Error when the channel cannot be opened."""
-    channel, link = await remote.connection.create_session(Link, remote.command(command), encoding=None)
+    output = GreetingFilter(remote.greeting, remote.command(command))
+    channel, link = await remote.connection.create_session(lambda: Link(output), output.command, encoding=None)
     channel.write(payload)
     return cast(Link, link)

@@ -149,7 +149,7 @@ def read_command(app: App, source: Source, step: str) -> str:
         REQUIRE_COMMIT=REQUIRE_COMMIT,
         KEY=secrets.token_hex(16),
     )
-    return f"{AS_POSTGRES} /bin/bash -c {shlex.quote(with_variables(script))}"
+    return f"{AS_POSTGRES} /bin/bash --norc -c {shlex.quote(with_variables(script))}"
 
 
 async def _read(primary: Remote, app: App, source: Source, step: str) -> Result:

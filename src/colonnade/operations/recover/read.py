@@ -80,7 +80,8 @@ async def still_running(site: Site, fleet: Fleet, names: Iterable[str]) -> list[
     """Returns the servers whose PostgreSQL, Patroni or etcd accepts connections from a server of the fleet."""
     questions = {
         name: "; ".join(
-            f"timeout 2 bash -c ': </dev/tcp/{site.by_name[name].address}/{port}' 2>/dev/null && echo {port}; true"
+            f"timeout 2 bash --norc -c ': </dev/tcp/{site.by_name[name].address}/{port}' "
+            f"2>/dev/null && echo {port}; true"
             for port in (POSTGRES_PORT, REST_PORT, etcd.PEER_PORT)
         )
         for name in names
