@@ -13,6 +13,10 @@ from colonnade.model.site import Server, Site
 
 def lockout_findings(site: Site, server: Server, facts: ServerFacts) -> Iterator[Finding]:
     yield from _closed_tunnels(site, server, facts)
+    unserved = [port for port in site.access.sshd_ports if port not in facts.ports]
+    if unserved and "ssh.socket" in facts.services:
+        problem = f"ssh.socket chooses sshd's ports, so sshd will not listen on port {unserved[0]}"
+        yield Finding("warning", server.name, problem, "systemctl disable --now ssh.socket && systemctl restart ssh")
     # The firewall does not see a login over vsock, or one that a program on the server passes on.
     if not facts.client or facts.client_interface == "lo":
         return

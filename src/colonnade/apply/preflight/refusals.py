@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 
 from colonnade.apply.access_changes import access_unit
 from colonnade.apply.preflight.facts import Connection, Result, ServerFacts
@@ -16,7 +17,9 @@ from colonnade.onhost.steps.access_lease import FIREWALL
 
 def server_refusals(site: Site, plan: Plan, facts: Mapping[str, ServerFacts]) -> list[Finding]:
     with_new_rules = {change.server for change in plan.changes if access_unit(change) == FIREWALL}
-    findings = list(same_machines(facts))
+    # Containers that were cloned on one computer differ only in their addresses.
+    machines = {name: replace(known, boot=f"{known.boot} {known.networks}") for name, known in facts.items()}
+    findings = list(same_machines(machines))
     for name, server_facts in facts.items():
         if name in with_new_rules:
             findings += lockout_findings(site, site.by_name[name], server_facts)

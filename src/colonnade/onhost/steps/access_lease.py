@@ -14,9 +14,9 @@ from colonnade.onhost.lib.answers import Document, Failed
 from colonnade.onhost.lib.commands import require, run
 from colonnade.onhost.lib.files import LOCK, exclusive, flush, remove, write_atomically
 from colonnade.onhost.lib.hashes import describe
+from colonnade.onhost.lib.lease_timers import start_timer
 from colonnade.onhost.lib.manifest import STATE, UNCONFIRMED, load_manifest, save_manifest
 from colonnade.onhost.lib.own_program import own_program
-from colonnade.onhost.steps.lease_timer import start_lease_timer
 from colonnade.onhost.steps.plan_steps import UNIT_FILES, NewFile
 from colonnade.onhost.steps.replace_files import read_file, replace_files
 from colonnade.onhost.steps.units import SSHD, reload_verb
@@ -120,7 +120,9 @@ def _install_program() -> None:
 
 
 def _start_timer(lease: AccessLease) -> None:
-    start_lease_timer(TIMER, lease["seconds"], COMMAND, f"the change of {lease['path']}")
+    # The service too: the timer may have started it, and it waits for the lock that the caller holds.
+    run(["systemctl", "stop", f"{TIMER}.timer", f"{TIMER}.service"])
+    start_timer(TIMER, lease["seconds"], "--property=Restart=on-failure", "--property=RestartSec=5s", *COMMAND)
 
 
 def _end_lease() -> None:

@@ -85,7 +85,7 @@ def networks() -> dict[str, list[str]]:
 
 
 def active_services() -> list[str]:
-    done = run(["systemctl", "list-units", "--type=service", "--state=active", "--plain", "--no-legend"])
+    done = run(["systemctl", "list-units", "--type=service,socket", "--state=active", "--plain", "--no-legend"])
     units = [line.split()[0] for line in done.stdout.splitlines() if line.strip()]
     # Its unit stays active after `ufw disable`.
     is_ufw_off = "ENABLED=no" in text_or_empty("/etc/ufw/ufw.conf").splitlines()
