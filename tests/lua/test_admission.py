@@ -20,6 +20,7 @@ SITE = f"""{ONE_SERVER}
 apps.shop = {{ {LIMITED}, host = "a.example.com" }}
 apps.hasty = {{ {LIMITED}, host = "b.example.com", timeout = 2 }}
 apps.chat = {{ {LIMITED}, host = "c.example.com", long_requests = ["/poll"] }}
+apps.brisk = {{ {LIMITED}, host = "e.example.com", timeout = 6 }}
 apps.live = {{ {LIMITED.replace("wsgi", "asgi")}, host = "d.example.com" }}
 """
 
@@ -78,6 +79,30 @@ def test_requests_that_timed_out_count_until_their_page_answers(packages, proxy)
         before = begun(proxy, "/pay")
         visits(proxy, "/pay?until=never", 4, "hasty")
         until(lambda: begun(proxy, "/pay") == before + 4, "the page has its half again")
+
+
+def test_a_hanging_page_gets_one_request_at_a_time_also_if_their_visitors_leave(packages, proxy):
+    with running_worker(proxy, packages, "shop"):
+        visits(proxy, "/pay?until=never", 4)
+        assert_begun(proxy, "/pay", 4)
+        trial = Visit(proxy, "shop", "/pay?until=never")
+        sleep(2)
+        visits(proxy, "/pay?until=never", 10)
+        proxy.admin("shutdown sessions server app-shop/a-1")
+        assert_begun(proxy, "/pay", 5)
+        trial.leave()
+        sleep(2)
+        assert_begun(proxy, "/pay", 5)
+
+
+def test_the_proxys_own_504_after_a_long_wait_is_no_answer_of_the_page(packages, proxy):
+    with running_worker(proxy, packages, "brisk"):
+        visits(proxy, "/pay?until=never", 4, "brisk")
+        assert_begun(proxy, "/pay", 4, "brisk")
+        sleep(1)
+        assert Visit(proxy, "brisk", "/pay?until=never").status() == 504
+        visits(proxy, "/pay?until=never", 10, "brisk")
+        assert_begun(proxy, "/pay", 6, "brisk")
 
 
 def test_a_page_heals_as_soon_as_the_workers_in_which_it_hangs_are_drained(packages, proxy):

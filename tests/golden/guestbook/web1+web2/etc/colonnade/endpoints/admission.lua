@@ -1,6 +1,8 @@
 -- managed by colonnade: change colonnade.toml and apply, not this file
 -- Bounds the requests in flight of each app with `limit_requests`. slot-rule.lua and queue-rule.lua decide.
 local TICK_MILLISECONDS = 100
+-- Seconds. No request of an overload waits for so long.
+local LONG_WAIT = 1.5 * 1
 -- For a request's first pass to find its connection closed. That takes one round of HAProxy's loop.
 local NOTICE_MILLISECONDS = 5
 
@@ -50,11 +52,25 @@ local function start_clock(app)
     end)
 end
 
-local function arrive(txn, app, request)
+local function issue_ticket(txn, request)
     secret, tickets = secret or txn.f:uuid(), tickets + 1
     local ticket = secret .. tickets
     requests[ticket] = request
     txn:set_var("txn.ticket", ticket)
+end
+
+-- The second pass takes the slot over, since only that pass sees what the worker does.
+local function take_over(txn, ticket)
+    local request = requests[ticket]
+    txn:set_var("txn.is_refused", request == nil)
+    if request then
+        requests[ticket], request.is_between_passes = nil, false
+        issue_ticket(txn, request)
+    end
+end
+
+local function arrive(txn, app, request)
+    issue_ticket(txn, request)
     app.queue:arrive(request, now())
     if request.state == "waiting" then
         request.signal = core.queue()
@@ -69,8 +85,7 @@ core.register_action("wait_for_slot", { "http-req" }, function(txn, name)
     local ticket = txn.sf:req_fhdr("X-Colonnade-Ticket")
     if secret and ticket:sub(1, #secret) == secret then
         core.msleep(NOTICE_MILLISECONDS)
-        txn:set_var("txn.is_refused", requests[ticket] == nil)
-        return
+        return uninterrupted(take_over, txn, ticket)
     end
     local app, path = APPS[name], txn.sf:path()
     local segments = split_path(txn.sf:method(), path)
@@ -80,7 +95,10 @@ core.register_action("wait_for_slot", { "http-req" }, function(txn, name)
         txn:set_var("txn.is_refused", true)
         request.signal:pop_wait()
         txn:set_var("txn.is_refused", request.state ~= "admitted")
-        txn:set_var("txn.queue_ms", math.floor(1000 * (now() - request.arrived)))
+        local seconds = now() - request.arrived
+        request.is_between_passes = seconds > LONG_WAIT
+        txn:set_var("txn.has_waited_long", request.is_between_passes)
+        txn:set_var("txn.queue_ms", math.floor(1000 * seconds))
     end
 end, 1)
 
@@ -106,18 +124,21 @@ end
 
 function Release:http_headers(txn, message)
     local request = message:is_resp() and requests[txn:get_var("txn.ticket")]
-    if request then
+    if request and not request.is_between_passes then
         uninterrupted(count_answer, request)
     end
 end
 
-function Release:end_analyze(txn)
-    local ticket = txn:get_var("txn.ticket")
+local function return_ticket(ticket)
     local request = requests[ticket]
     if request then
         requests[ticket] = nil
-        uninterrupted(leave, request)
+        leave(request)
     end
+end
+
+function Release:end_analyze(txn)
+    uninterrupted(return_ticket, txn:get_var("txn.ticket"))
 end
 
 core.register_filter("release_slot", Release, function(release)

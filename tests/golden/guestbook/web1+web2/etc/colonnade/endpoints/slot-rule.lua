@@ -53,8 +53,9 @@ function Slots:release(request, now)
         return
     end
     self.free, self.holders[request] = self.free + 1, nil
-    self:add_to_path(request, -1, request.is_answered and 0 or 1)
-    if not request.is_answered then
+    local may_still_run = not (request.is_answered or request.is_between_passes)
+    self:add_to_path(request, -1, may_still_run and 1 or 0)
+    if may_still_run then
         request.released = now
         table.insert(self.unanswered, request)
     end
