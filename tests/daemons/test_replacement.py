@@ -1,4 +1,4 @@
-"""A restore that fails, its abort, and a new archive: the operations themselves on three members with two keepers."""
+"""A restore that fails, its abort, and a new archive: the operations themselves with the real Patroni."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from colonnade.components.pgbackrest.api import PUSH_WAL, ROOT
 from colonnade.errors import UserError
 from colonnade.observe.run_probes import run_probes
 from colonnade.onhost.steps.kept_data import KEPT
-from colonnade.operations.restore import abort, new_archive, page, replace_database, restore
+from colonnade.operations.restore import abort, from_bucket, new_archive, page, replace_database, restore
 from colonnade.operations.restore.past_restores import read_past_restores
 from colonnade.remote import agent
 from colonnade.remote.connection import Remote, Result
@@ -52,18 +52,18 @@ async def exchange(remote, name, request, modules=()):
 
 
 @pytest.fixture
-def site(root, tmp_path, monkeypatch):
+def site(request, root, tmp_path, monkeypatch):
     """Yields the database, a session without apps or load balancers, and the fleet."""
     monkeypatch.setattr(servers, "COMPONENTS", (*servers.COMPONENTS, "pgbackrest", "databases"))
-    layout = designed_site(tmp_path, "abc").layout
-    with database(root, tmp_path) as running:
+    layout = designed_site(tmp_path, request.param).layout
+    with database(root, tmp_path, request.param) as running:
         for member in running.await_whole():
             member.write("/usr/local/bin/systemctl", SYSTEMCTL)
             member.write("/usr/local/bin/systemd-run", SYSTEMD_RUN)
             member.start("pgbackrest", f"{AS_POSTGRES} pgbackrest server")
             member.sql(f"ALTER SYSTEM SET archive_command = '{PUSH_WAL} %p'", "SELECT pg_reload_conf()")
         fleet = Fleet({s.name: InContainer(s, running.members[s.name], sudo=False) for s in layout.site.servers})
-        for module in (restore, abort, new_archive):
+        for module in (restore, abort, new_archive, from_bucket):
             monkeypatch.setattr(module, "open_operation", lambda *_, **__: nullcontext(fleet))
         monkeypatch.setattr(agent, "exchange", exchange)
         monkeypatch.setattr(page, "switch_maintenance", AsyncMock())
@@ -74,10 +74,11 @@ def site(root, tmp_path, monkeypatch):
 
 def assert_rows(running, expected):
     members = running.await_whole()
-    assert [member.sql("SELECT sum(n) FROM rows") for member in members] == [str(expected)] * 3
+    assert [member.sql("SELECT sum(n) FROM rows") for member in members] == [str(expected)] * len(members)
     assert not any(member.succeeds(f"test -e {KEPT}") for member in members)
 
 
+@pytest.mark.parametrize("site", ["abc"], indirect=True)
 def test_the_data_outlives_a_damaged_backup_and_a_new_archive(site):
     running, session, fleet = site
     (primary, *_), (a, b, _) = running.await_whole(), running.members.values()
@@ -103,3 +104,25 @@ def test_the_data_outlives_a_damaged_backup_and_a_new_archive(site):
     assert_rows(running, 1)
     for keeper in (a, b):
         keeper.run(f"{ROOT}/backup; ls /var/lib/pgbackrest/archive/colonnade/*-2")
+
+
+@pytest.mark.parametrize("site", ["a"], indirect=True)
+def test_a_restore_from_nothing_goes_on_with_the_backup_before_a_damaged_backup(site):
+    running, session, _ = site
+    (server,) = running.members.values()
+    server.run(f"{ROOT}/backup first; {ROOT}/backup full")
+    damaged = server.run("ls /var/lib/pgbackrest/backup/colonnade | grep 'F$'").split()[-1]
+    server.run(f"truncate -s 9 /var/lib/pgbackrest/backup/colonnade/{damaged}/bundle/*")
+    server.run("sed -i '/global:restore/a job-retry=0' /etc/pgbackrest.conf")
+    server.sql("CREATE TABLE rows AS SELECT 1 AS n")
+    written = datetime.now(UTC)
+    server.run(f"{ROOT}/archive")
+
+    with pytest.raises(UserError, match=rf"--skip-backup {damaged}: .* loses nothing more.*restore --abort"):
+        asyncio.run(from_bucket._restore_database(session, "bucket", None, ()))
+    # The next run begins so, because its apply needs a database.
+    asyncio.run(from_bucket._allow_empty_database(session))
+    assert_rows(running, 1)
+    _, last_commit = asyncio.run(from_bucket._restore_database(session, "bucket", None, (damaged,)))
+    assert_rows(running, 1)
+    assert last_commit > written and last_commit.microsecond, "the archive's own times are whole seconds"

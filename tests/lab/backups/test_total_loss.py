@@ -83,6 +83,7 @@ def test_the_site_comes_back_from_the_bucket_alone(site: LabSite, bucket: LabBuc
     said = run_documented(site, "All servers are lost")
     assert "extension hstore in web updated to" in said
     assert "The archive ends at " in said and "warning: new writes cannot be restored" not in said
+    assert "The last restored commit is from " in said
     assert written <= keys(site)
     assert list(site.status()["releases"]) == [release]
     site.await_verdict()

@@ -41,9 +41,9 @@ def replace_steps(steps, module):
     steps.note(restore, "update_extensions")
     steps.around(module, "unmounted_uploads")
     steps.note(module, "await_mounts", {})
-    steps.note(restore, "discard_former_data")
-    steps.note(restore, "room_warnings", [])
-    steps.note(restore, "unfinished_restore")
+    steps.note(module, "discard_former_data")
+    steps.note(module, "room_warnings", [])
+    steps.note(module, "unfinished_restore")
     steps.note(DatabaseReplacement, "keep_present")
     steps.note(DatabaseReplacement, "run", label=lambda replacement, _: f"replace, {replacement.primary} leads")
 
@@ -169,11 +169,13 @@ def from_nothing(steps):
     steps.connect(restore_from_bucket)
     steps.note(restore_from_bucket, "apply", Applied(example("trio"), Plan((), ()), 0, 3))
     steps.note(restore_from_bucket, "read_all_backups", ["one"])
-    steps.note(restore_from_bucket.ReleaseStore, "load")
-    steps.note(restore_from_bucket, "deploy")
+    steps.note(
+        restore_from_bucket, "deploy_saved", label=lambda _, server, last_commit, on_live: f"deploy for {last_commit}"
+    )
     steps.note(restore_from_bucket, "find_target", TARGET)
     steps.note(restore_from_bucket, "connect_and_visit", Visit("shop", ("web",)))
     steps.note(restore_from_bucket, "back_up")
+    steps.note(DatabaseReplacement, "last_commit", MOMENT)
     steps.note(restore_from_bucket, "find_unused_data", [])
     return steps
 
@@ -185,12 +187,13 @@ def test_new_servers_are_applied_restored_deployed_and_backed_up(from_nothing):
     assert " is back, after " in back
     assert serves.startswith("shop serves: ")
     assert steps.events == [
-        "site_lock",
+        *("site_lock", "unfinished_restore"),
         *(f"{name}: rm -f /etc/colonnade/has-database /etc/colonnade/unfinished-restore" for name in "abc"),
         *("end site_lock", "apply", "site_lock", "recorded_run", "read_all_backups", "primary_by_files"),
-        *("find_target", "unmounted_uploads", "marked", "replace, b leads", "end unmounted_uploads", "unmarked"),
+        *("find_target", "room_warnings", "unmounted_uploads", "discard_former_data", "marked", "keep_present"),
+        *("replace, b leads", "end unmounted_uploads", "unmarked", "last_commit"),
         *("update_extensions", "b: systemctl start --no-block colonnade-backup"),
-        *("await_mounts", "find_unused_data", "end recorded_run", "end site_lock", "load", "deploy"),
+        *("await_mounts", "find_unused_data", "end recorded_run", "end site_lock", f"deploy for {MOMENT}"),
         *("connect_and_visit", "back_up"),
     ]
 
@@ -216,6 +219,17 @@ def test_a_warning_about_the_bucket_stops_the_restore_until_the_one_question_has
     restore()
     shown = [event[:8] for event in events[first_run:] if event.startswith(("warning: ", "Go on?", "marked"))]
     assert shown == ["warning:", "Go on?", "warning:", "marked"]
+
+
+def test_a_site_whose_partner_has_served_last_is_refused_before_anything_is_applied(from_nothing):
+    overlay = 'name = "shop-b"\npartner = "production"\n[servers]\ninherit = false\nall = { s = "198.51.100.7" }\n'
+    from_nothing.spec.with_name("colonnade.standby.toml").write_text(overlay)
+    from_nothing.note(restore_from_bucket, "fetch_takeover", ({"serving": "shop-b"}, None))
+    with pytest.raises(UserError, match=r"into colonnade\.standby\.toml, and run the command with -e standby"):
+        from_nothing.run("restore", "--from-nothing", "--yes")
+    assert from_nothing.events == ["site_lock", "fetch_takeover", "end site_lock"]
+    sheet = from_nothing.run("backup", "sheet")
+    assert "colonnade.standby.toml" in sheet and "the path /shop-b" in sheet
 
 
 @pytest.fixture

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import tempfile
 from collections.abc import Callable, Collection
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta
-from pathlib import Path
 
 from colonnade.components.pgbackrest.api import BackupOptions
+from colonnade.components.standby.api import first_site
 from colonnade.errors import Exit, UserError
 from colonnade.model.progress import silent
 from colonnade.model.recovery import HAS_DATABASE, UNFINISHED_RESTORE
@@ -17,16 +16,26 @@ from colonnade.operations.apply import Applied, apply
 from colonnade.operations.apply_guards import Allowed
 from colonnade.operations.backup.backup import back_up
 from colonnade.operations.backup.listing import read_all_backups
+from colonnade.operations.backup.recovery_sheet import spec_name
 from colonnade.operations.backup.recovery_target import RecoveryTarget
 from colonnade.operations.backup.server_programs import find_target
 from colonnade.operations.database_servers import database_fleet, primary_by_files
-from colonnade.operations.deploy.deploy import Deployed, deploy
-from colonnade.operations.deploy.kept_release import ReleaseStore
+from colonnade.operations.deploy.deploy import Deployed
 from colonnade.operations.opening.opening import open_operation
-from colonnade.operations.opening.unfinished_restore import mark_restore
+from colonnade.operations.opening.unfinished_restore import mark_restore, unfinished_restore
+from colonnade.operations.restore.abort import return_to_former_data
+from colonnade.operations.restore.earlier_backup import earlier_backup_hint, skip_options, with_hints
+from colonnade.operations.restore.former_data import ABORT, discard_former_data, read_kept, room_warnings
 from colonnade.operations.restore.moments import describe_moment
-from colonnade.operations.restore.replace_database import UNPROTECTED, DatabaseReplacement, recover_commands
+from colonnade.operations.restore.replace_database import (
+    UNPROTECTED,
+    DatabaseReplacement,
+    NotRestored,
+    recover_commands,
+)
 from colonnade.operations.restore.restore import update_restored_extensions
+from colonnade.operations.restore.saved_releases import deploy_saved
+from colonnade.operations.serving_site import fetch_takeover
 from colonnade.operations.session import Session
 from colonnade.operations.unused_data import find_unused_data
 from colonnade.operations.uploads.mounts import await_mounts, unmounted_uploads
@@ -59,8 +68,8 @@ async def restore_from_bucket(
     await _allow_empty_database(session)
     # A key that can only read must not stop a recovery.
     on_applied(await apply(session, Allowed(untried_bucket=True, lost_data=True), yes=True))
-    primary = await _restore_database(session, bucket, agreed, skip)
-    await _deploy_saved(session, primary, on_live)
+    primary, last_commit = await _restore_database(session, bucket, agreed, skip)
+    await deploy_saved(session, primary, last_commit, on_live)
     visit = await connect_and_visit(session)
     await _await_backup(session, visit)
     return visit
@@ -76,13 +85,30 @@ def _require_bucket(session: Session) -> str:
 async def _allow_empty_database(session: Session) -> None:
     """Let the servers begin with an empty database, which the backup then replaces."""
     async with open_operation(session, "restore") as fleet:
+        await _require_last_to_serve(session, fleet)
+        databases = database_fleet(session.site, fleet)
+        # `apply` needs a database that starts.
+        if await unfinished_restore(session.site, databases) and (kept := await read_kept(databases)):
+            await return_to_former_data(session, fleet, databases, kept)
         await fleet.require(f"rm -f {HAS_DATABASE} {UNFINISHED_RESTORE}", f"{HAS_DATABASE} cannot be removed")
+
+
+async def _require_last_to_serve(session: Session, fleet: Fleet) -> None:
+    """Raises UserError if the partner has served last. This site's folder in the bucket then has older data."""
+    if not (partner := session.site.partner):
+        return
+    takeover, error = await fetch_takeover(session, fleet)
+    if not error and (takeover["serving"] if takeover else first_site(session.site)) == partner.name:
+        file = spec_name(session.loaded.path, partner.environment)
+        problem = f"{partner.name} has served last, so the newest backups are its own; nothing was changed"
+        hint = f"if it is lost too, write the new servers into {file}, and run the command {partner.option}"
+        raise UserError(session.site.name, problem, hint)
 
 
 async def _restore_database(
     session: Session, bucket: str, agreed: Collection[str] | None, skip: tuple[str, ...]
-) -> str:
-    """Restore the last commit in the archive, and return the primary.
+) -> tuple[str, datetime]:
+    """Restore the last commit in the archive, and return the primary and the time of that commit.
 
     Raises UserError for a warning about the archive that is not `agreed`. None agrees to every warning.
     """
@@ -91,16 +117,17 @@ async def _restore_database(
         if not await read_all_backups(session.site, databases):
             raise UserError(bucket, f"there is no backup of {session.site.name}", "check [backups] and the site's name")
         primary, target = await _newest_target(session, databases, skip)
-        warnings = _show_target(session, target)
+        warnings = await _show_target(session, databases, target)
         if agreed is not None and set(warnings) - set(agreed):
             problem = "the servers are set up, but nothing was restored: your answer did not cover these warnings"
             hint = f"run the command again, which shows them and asks: {COMMAND}"
             raise UserError(session.site.name, problem, hint, exit_code=Exit.NEEDS_CONFIRMATION)
         replacement = DatabaseReplacement(layout, databases, primary, session.log, COMMAND)
         async with unmounted_uploads(session.site, fleet):
-            await mark_restore(databases, COMMAND)
-            await replacement.run(recover_commands(layout.postgres, databases.remotes, primary, target))
+            await _replace(replacement, target, skip)
         await mark_restore(databases, None)
+        if last_commit := await replacement.last_commit():
+            session.log(f"The last restored commit is from {describe_moment(last_commit)}.")
         await update_restored_extensions(session, databases, primary)
         session.log(UNPROTECTED)
         # It runs during the deploy, and also if the deploy fails.
@@ -111,7 +138,22 @@ async def _restore_database(
         # The backup may have an app under a name that this spec lacks. An app of the spec may be empty then.
         for finding in await find_unused_data(session.site, fleet):
             session.log(f"warning: {finding.problem}")
-    return primary
+    return primary, last_commit or target.archived
+
+
+async def _replace(replacement: DatabaseReplacement, target: RecoveryTarget, skip: tuple[str, ...]) -> None:
+    databases, primary = replacement.fleet, replacement.primary
+    command = " ".join([COMMAND, *skip_options(skip)])
+    await discard_former_data(databases)
+    await mark_restore(databases, command)
+    await replacement.keep_present(primary)
+    try:
+        await replacement.run(recover_commands(replacement.layout.postgres, databases.remotes, primary, target))
+    except NotRestored as error:
+        other = await earlier_backup_hint(databases.remotes[primary], None, target, skip)
+        way_back = f"for the data that these servers had: {ABORT}" if await read_kept(databases) else ""
+        earlier = "if WAL is damaged, name a moment before it: colonnade restore --to TIME"
+        raise with_hints(error, command, other, earlier, way_back) from None
 
 
 async def _foresee_warnings(session: Session, skip: tuple[str, ...]) -> tuple[str, ...]:
@@ -120,7 +162,9 @@ async def _foresee_warnings(session: Session, skip: tuple[str, ...]) -> tuple[st
     with suppress(UserError):
         async with open_fleet(site.with_role(Role.DB), site.access) as fleet:
             if fleet.remotes:
-                return _show_target(session, (await _newest_target(session, database_fleet(site, fleet), skip))[1])
+                databases = database_fleet(site, fleet)
+                _, target = await _newest_target(session, databases, skip)
+                return await _show_target(session, databases, target)
     return ()
 
 
@@ -130,11 +174,12 @@ async def _newest_target(session: Session, databases: Fleet, skip: tuple[str, ..
     return primary, await find_target(databases.remotes[primary], None, skip=skip)
 
 
-def _show_target(session: Session, target: RecoveryTarget) -> tuple[str, ...]:
+async def _show_target(session: Session, databases: Fleet, target: RecoveryTarget) -> tuple[str, ...]:
     """Says from when on commits are lost, and returns the warnings that it has shown."""
-    session.log(f"The archive ends at {describe_moment(target.archived)}. Later commits are lost.")
+    session.log(f"The archive ends at {describe_moment(target.archived)}. What was not archived by then is lost.")
     is_recent = datetime.now(UTC) - target.archived < STILL_RUNNING
-    warnings = (*target.warnings, *((MAY_RUN,) if is_recent else ()))
+    without_room = await room_warnings(session.layout().postgres, databases)
+    warnings = (*target.warnings, *without_room, *((MAY_RUN,) if is_recent else ()))
     for warning in warnings:
         session.log(warning)
     return warnings
@@ -147,14 +192,3 @@ async def _await_backup(session: Session, visit: Visit) -> None:
     except UserError as error:
         # A key that can only read must not fail a recovery.
         session.log(f"warning: new writes cannot be restored until `colonnade backup now` succeeds: {error}")
-
-
-async def _deploy_saved(session: Session, server: str, on_live: Callable[[Deployed], None]) -> None:
-    with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
-        async with open_fleet([session.site.by_name[server]], session.site.access) as fleet:
-            store = ReleaseStore(fleet.remotes[server], Path(folder))
-            saved = [(app, await store.load(app.name)) for app in session.site.apps]
-        for app, bundle in saved:
-            if bundle is None:
-                session.log(f"{app.name}: no release was saved: colonnade deploy --app {app.name}")
-        await deploy(session, [(app, bundle) for app, bundle in saved if bundle], on_live=on_live)
