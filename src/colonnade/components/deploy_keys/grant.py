@@ -36,7 +36,7 @@ from colonnade.model.layout import Layout
 from colonnade.model.recovery import UNFINISHED_RESTORE
 from colonnade.model.site import Role, Server
 from colonnade.model.textfile import prepend_command, write_command
-from colonnade.onhost.lib.standby_paths import STANDS_BY
+from colonnade.onhost.lib.standby_paths import STANDS_BY, UNFINISHED_TAKEOVER
 from colonnade.onhost.lib.unit_names import instance_name
 from colonnade.onhost.programs.deploy_keys.grant import (
     ARGUMENT,
@@ -122,7 +122,8 @@ def _for_good_or_leased(drain: Drain) -> str:
 
 def _database(layout: Layout, app: App) -> Scripts:
     # An older colonnade takes any answer for an unfinished restore, and changes nothing either.
-    stands_by = f"; [ ! -e {STANDS_BY} ] || cat {PARTNER}" if layout.site.partner else ""
+    takes_over = f"! grep -qsx begun {UNFINISHED_TAKEOVER} || echo yes"
+    stands_by = f"; {takes_over}; [ ! -e {STANDS_BY} ] || cat {PARTNER}" if layout.site.partner else ""
     steps = {"restoring": (f"[ ! -e {UNFINISHED_RESTORE} ] || echo yes{stands_by}", "")}
     if layout.site.option(BackupOptions).bucket:
         own = rf"{app.name}(\.json|-[0-9a-f]{{16}}|-[0-9a-f]{{12}}(\.[0-9a-f]{{16}}){{1,4}}\.json)"

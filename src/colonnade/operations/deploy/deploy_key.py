@@ -104,8 +104,9 @@ class DeployKey:
             if answer and not answer.startswith("yes\n"):
                 raise standing_by(*parse_partner(answer))
             if answer:
+                operation = "a takeover or a restore" if self.site.partner else "a restore"
                 raise UserError(
-                    self.site.name, "a restore is unfinished; nothing was changed", "an operator finishes it"
+                    self.site.name, f"{operation} is unfinished; nothing was changed", "an operator finishes it"
                 )
             yield all_servers
 

@@ -37,7 +37,7 @@ def check(data: OwnData) -> None:
     if not identifiers:
         sys.exit("there is no archive that can be read: colonnade backup now")
     if int(data.control("Database system identifier")) not in identifiers:
-        sys.exit("the backups are those of another database: colonnade restore --from-nothing brings it back")
+        sys.exit("the backups are those of another database; to bring it back: colonnade restore --from-nothing")
 
 
 def begin(data: OwnData) -> None:
