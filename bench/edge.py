@@ -82,6 +82,8 @@ while [ ! -S /run/systemd/journal/dev-log ]; do sleep 0.1; done
 mkdir -p /var/lib/haproxy/dev /var/lib/haproxy/run
 touch /var/lib/haproxy/dev/log
 mount --bind /run/systemd/journal/dev-log /var/lib/haproxy/dev/log
+mkdir -p /var/lib/haproxy/run/systemd/journal.requests
+mount --bind /run/systemd/journal /var/lib/haproxy/run/systemd/journal.requests
 cp -r {folder}/server/. /
 mkdir -p /var/lib/colonnade-drained
 touch /var/lib/colonnade-drained/maintenance

@@ -52,7 +52,8 @@ UNITS = {
         colonnade-statements.service colonnade-events.service colonnade-cache-guard@web.service
         colonnade-scheduled-job-metrics@web.timer colonnade-standby.service colonnade-custom-domains.service""",
     "Debian's own: only Debian renames them.": """
-        chrony.service nftables.service ssh.service systemd-journald.service systemd-sysctl.service""",
+        chrony.service nftables.service ssh.service systemd-journald.service systemd-sysctl.service
+        systemd-journald@requests.socket""",
 }
 
 # File, line in it, why. Of a site called trio with an app called web.

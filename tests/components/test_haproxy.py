@@ -79,7 +79,7 @@ def test_no_line_of_a_list_has_more_words_than_haproxy_takes() -> None:
 
 
 def test_recent_requests_are_read_from_the_ring_that_they_are_logged_to() -> None:
-    (ring,) = re.findall(r"^    log ring@(\S+) ", file_of(designed("guestbook"), "lb1", CONFIG), re.MULTILINE)
+    (ring,) = set(re.findall(r"^    log ring@(\S+) ", file_of(designed("guestbook"), "lb1", CONFIG), re.MULTILINE))
     assert f"show events {ring} " in RECENT
 
 

@@ -41,7 +41,7 @@ def test_no_request_is_lost_in_a_rotation(guestbook: LabSite) -> None:
     until(lambda: len(workers_of(guestbook, "/rotation")) == 12, "logs should show all twelve requests", 30)
     assert all(worker.startswith("app") for worker in workers_of(guestbook, "/rotation"))
     for server in WEB_SERVERS:
-        assert "Permission denied" not in on(guestbook, server, "journalctl -u nginx --since=-2min")
+        assert "Permission denied" not in on(guestbook, server, "journalctl --namespace='*' -u nginx --since=-2min")
         on(guestbook, server, f"test -s {ACCESS_LOG.path}.1")
 
 

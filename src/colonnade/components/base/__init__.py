@@ -14,7 +14,7 @@ from colonnade.components.base.options import BaseOptions
 from colonnade.components.base.probes import probes
 from colonnade.components.base.readers import reader_resources, sshd_section
 from colonnade.components.shared.cached_resources import cached_resources
-from colonnade.components.shared.journals import journal_of
+from colonnade.components.shared.journals import REQUESTS_UNIT, logs_requests, namespaces
 from colonnade.components.shared.programs import shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
@@ -82,8 +82,7 @@ def sshd(layout: Layout, *, is_jump: bool) -> str:
 @lru_cache(maxsize=64)
 def journald(layout: Layout, roles: frozenset[Role]) -> str:
     """Only logs of requests are synced at once: that writes about 100 kB for a single line."""
-    logs_requests = not roles.isdisjoint({Role.LB, Role.WEB, Role.APP})
-    return render("base", JOURNALD, options=layout.site.option(BaseOptions), logs_requests=logs_requests)
+    return render("base", JOURNALD, options=layout.site.option(BaseOptions), logs_requests=logs_requests(roles))
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -96,14 +95,16 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield File(SSHD, for_operators + sshd_section(layout.site, server), check="sshd -t -f {path}")
     yield File(JOURNALD, journald(layout, server.roles))
     yield from common_resources(layout)
-    for app in layout.site.apps if server.has(Role.APP) else ():
-        path = f"/etc/systemd/journald@{journal_of(app)}.conf"
+    for namespace in namespaces(layout.site, server):
+        path = f"/etc/systemd/journald@{namespace}.conf"
         yield File(path, journald(layout, frozenset({Role.APP})))
-        yield Task(f"journal of {app.name}", f"systemctl try-restart systemd-journald@{journal_of(app)}", on=(path,))
+        yield Task(f"journal {namespace}", f"systemctl try-restart systemd-journald@{namespace}", on=(path,))
+    if logs_requests(server.roles):
+        yield Unit(REQUESTS_UNIT)
 
 
 def journal_bytes(layout: Layout) -> int:
-    """Returns the limit of the server's journal, which is also the limit of each app's journal."""
+    """Returns the limit of the server's journal, which is also the limit of each journal beside it."""
     return size_in_bytes(layout.site.option(BaseOptions).journal)
 
 

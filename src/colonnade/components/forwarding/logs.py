@@ -9,7 +9,7 @@ from hashlib import sha256
 
 from colonnade.components.forwarding.options import ForwardOptions, LogsTable
 from colonnade.components.nginx.api import ACCESS_LOG
-from colonnade.components.shared.journals import journal_of
+from colonnade.components.shared.journals import namespaces
 from colonnade.components.shared.rendering import render
 from colonnade.model.design import Note
 from colonnade.model.layout import Layout
@@ -55,8 +55,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     own_ca = [File(CA, logs.ca)] if logs.ca else []
     yield from own_ca
     yield File(CONFIG, text, group=USER, mode=0o640, secret=bool(token), check="rsyslogd -N1 -f {path}")
-    namespaces = [journal_of(app) for app in layout.site.apps if server.has(Role.APP)]
-    journals = {name: sha256(name.encode()).hexdigest()[:32] for name in namespaces}
+    journals = {name: sha256(name.encode()).hexdigest()[:32] for name in namespaces(layout.site, server)}
     paths = {"config": CONFIG, "state": STATE, "access_log": access_log}
     yield File(UNIT_FILE, render("forwarding", UNIT_FILE, user=USER, journals=journals, **paths))
     # Debian's own would copy the journal to /var/log, without a limit.

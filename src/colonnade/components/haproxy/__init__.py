@@ -200,7 +200,9 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         files.append(partner.FILE)
     yield File(CONFIG, config(layout), prepare=make_files(*files), check="haproxy -c -f {path}")
     most_files = open_files(layout, server).value
-    yield File(DROP_IN, render("haproxy", DROP_IN, ended=ENDED, sockets=CHROOT + SOCKETS, files=most_files))
+    yield File(
+        DROP_IN, render("haproxy", DROP_IN, ended=ENDED, chroot=CHROOT, sockets=CHROOT + SOCKETS, files=most_files)
+    )
     yield Unit(
         "haproxy.service",
         restart_on=(DROP_IN,),

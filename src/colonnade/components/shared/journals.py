@@ -6,6 +6,7 @@ import re
 
 from colonnade.model.app import App
 from colonnade.model.journal import Journal
+from colonnade.model.site import Role, Server, Site
 
 # systemd's own, of any unit.
 RESTARTS = (
@@ -17,6 +18,21 @@ HAPROXY = (
     (r"Server (\S+ is (?:slow|back in rotation))", r"\1"),
     (r"backend (\S+) has no server available", r"\1 has no server"),
 )
+REQUESTS = "requests"
+"""The namespace for the proxies' lines about requests, so that visitors cannot push out the lines of daemons."""
+REQUESTS_UNIT = f"systemd-journald@{REQUESTS}.socket"
+REQUESTS_FOLDER = f"/run/systemd/journal.{REQUESTS}"
+REQUESTS_SOCKET = f"{REQUESTS_FOLDER}/dev-log"
+
+
+def namespaces(site: Site, server: Server) -> list[str]:
+    """Returns the journals that a server has besides its own."""
+    names = [journal_of(app) for app in site.apps if server.has(Role.APP)]
+    return [*names, REQUESTS] if logs_requests(server.roles) else names
+
+
+def logs_requests(roles: frozenset[Role]) -> bool:
+    return not roles.isdisjoint({Role.LB, Role.WEB, Role.APP})
 
 
 def journal_of(app: App) -> str:

@@ -11,7 +11,7 @@ from jinja2 import Environment, FileSystemBytecodeCache, FileSystemLoader, Stric
 from jinja2.bccache import Bucket
 from platformdirs import user_cache_path
 
-from colonnade.components.shared import timeouts
+from colonnade.components.shared import journals, timeouts
 from colonnade.components.shared.managed import MANAGED
 from colonnade.components.shared.sandbox import RIGHTS, SANDBOX
 from colonnade.model.site import host_port
@@ -49,6 +49,7 @@ def environment() -> Environment:
     )
     templates.globals["managed"] = MANAGED
     templates.globals["timeouts"] = timeouts
+    templates.globals["request_journal"] = journals
     templates.globals["sandbox"] = "\n".join(SANDBOX)
     templates.globals["sandbox_rights"] = "\n".join(RIGHTS)
     templates.filters["host_port"] = lambda server, port: host_port(server.address, port)
