@@ -242,7 +242,7 @@ AREAS = {
     "own-python": Area(
         _in("lab", "own_python"),
         "operations/deploy/build/interpreter operations/deploy/build/conda_forge operations/deploy/build/pythons "
-        "operations/old_python onhost/steps/bytecode onhost/steps/collect",
+        "operations/effective_settings operations/old_python onhost/steps/bytecode onhost/steps/collect",
     ),
     "patch": Area(
         _in("lab/trio", "patch"), "operations/patch cli/patch onhost/steps/needs_restart onhost/steps/updates"

@@ -14,6 +14,7 @@ from colonnade.cli.output.findings import exit_code
 from colonnade.cli.output.readiness import readiness_document, readiness_text
 from colonnade.components.alertmanager.api import secret_url_notes
 from colonnade.components.forwarding.api import token_notes
+from colonnade.design.mail_ports import mail_notes
 from colonnade.design.plan_notes import connection_notes, plan_notes
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import Exit
@@ -48,7 +49,12 @@ def check(
     check_apps(session)
     findings = _inspect(session) if connect else None
     notes = (*session.loaded.notes, *plan_notes(session.site, session.vault), *connection_notes(layout))
-    notes = (*notes, *token_notes(session.site, session.vault), *secret_url_notes(session.site, session.vault))
+    notes = (
+        *notes,
+        *token_notes(session.site, session.vault),
+        *mail_notes(session.site, session.vault),
+        *secret_url_notes(session.site, session.vault),
+    )
     items = _read_readiness(session) if live else []
     if output == "json":
         print_json({**as_document(session.site, notes, findings), "live": readiness_document(items) if live else None})

@@ -19,6 +19,7 @@ from colonnade.init.older_settings import settings_findings
 from colonnade.model.diagnosis import HELP, Diagnosis, as_samples
 from colonnade.model.finding import Finding
 from colonnade.observe.doctor.diagnose import diagnose
+from colonnade.operations.effective_settings import find_wrong_settings
 from colonnade.operations.old_python import find_old_pythons
 from colonnade.operations.opening.run_record import write_metrics
 from colonnade.operations.operator_access import secrets_findings
@@ -48,6 +49,7 @@ async def _diagnose(session: Session) -> list[Finding]:
         findings += process_findings(session.site)
         findings += _with_options(await find_unused_data(session.site, fleet))
         findings += _with_options(await find_old_pythons(session.site, fleet))
+        findings += _with_options(await find_wrong_settings(session.site, fleet))
         findings += _with_options(await find_unsaved_releases(session, fleet))
         findings += _with_options(secrets_findings(session.loaded))
         report = await read_status_report(session, fleet)

@@ -65,6 +65,7 @@ def import_(
 ) -> None:
     """Set secrets from a .env file or from `heroku config`, and print the names that the spec must list."""
     # The readers of `init` take longer to load than other verbs of `secrets` take.
+    from colonnade.design.mail_ports import closed_mail_ports
     from colonnade.init.config_vars import read_values
 
     loaded = load(file, environment)
@@ -80,6 +81,8 @@ def import_(
         raise UserError(
             str(source), "no variable is left to import", "to set a secret anyway: colonnade secrets set NAME"
         )
+    for text in closed_mail_ports(loaded.site, values):
+        _log(f"warning: {text}")
     present = secrets.stored_values(loaded)
     if replaced := [name for name, value in values.items() if present.get(name, value) != value]:
         _confirmation(yes)(f"{_file(loaded)} has other values for {', '.join(replaced)}. Replace them?")

@@ -7,6 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 
 from colonnade.components.app.api import REFERENCES, SET
+from colonnade.design.mail_ports import mail_port
 from colonnade.init import questions
 from colonnade.init.account import Entry
 from colonnade.init.found_app import FoundApp
@@ -51,8 +52,6 @@ UNGUARDED = re.compile(
 NAMES_ADMIN = re.compile(r"(ADMIN(S|_USER\w*|_EMAILS?|_NAMES?)|SUPERUSER\w*)$")
 PASTED = re.compile(rf"^[{CURLY_QUOTES}]|[\u00a0\u200b]")
 NOT_SET = "the spec does not set it"
-
-MAIL_PORT = re.compile(r"(?:SMTP|MAIL)\w*PORT=(25|465|587|2525)$|=smtps?://.*:(25|465|587|2525)\b")
 
 
 def add_variables(app: FoundApp, root: Path, variables: Sequence[Variable]) -> None:
@@ -108,8 +107,8 @@ def _without_file(app: FoundApp, variable: Variable) -> Variable:
 
 
 def open_mail_port(app: FoundApp, name: str, value: str, source: str) -> None:
-    if match := MAIL_PORT.search(f"{name.upper()}={value}"):
-        port = f"{match[1] or match[2]}/tcp"
+    if number := mail_port(name, value):
+        port = f"{number}/tcp"
         app.egress = list(dict.fromkeys((*app.egress, port)))
         app.account.declare("port", f"{port} for mail", source).use("firewall.egress")
 

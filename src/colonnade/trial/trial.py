@@ -21,6 +21,7 @@ from colonnade.model.site import Site
 from colonnade.onhost.steps.trace_unit import write_variables
 from colonnade.onhost.steps.trial_server import answer_names, read_queues
 from colonnade.operations.deploy.run_command import Invocation, exec_command
+from colonnade.operations.effective_settings import is_django
 from colonnade.operations.operator import Operator
 from colonnade.operations.selection import selected_apps
 from colonnade.operations.session import Session
@@ -41,6 +42,7 @@ from colonnade.trial.report import TASK, Report
 from colonnade.trial.rounds import ROUND, Rounds
 from colonnade.trial.running import Running
 from colonnade.trial.server import Target, measure, set_up
+from colonnade.trial.settings import settings_facts
 from colonnade.trial.site import NAME, state_of, without_packages, without_programs
 from colonnade.trial.tunnel import Tunnel
 from colonnade.trial.visits import Visits
@@ -171,6 +173,8 @@ class Trial:
         for app in serving:
             await rounds.visits.check_health(app)
             visited += await rounds.visits.crawl(app)
+            for fact in await settings_facts(rounds.running.remote, rounds.visits.tunnel.layout, app, self.spec.site):
+                self.report.add(app.spec_name, ROUND, fact)
             await rounds.prune(app)
         await rounds.run_jobs()
         await self._settle(rounds)
@@ -184,7 +188,9 @@ class Trial:
         url = await rounds.visits.proxy.url_of(self.spec.site.host_of(app)) + app.prefix
         if stays and url not in self._urls:
             self._urls.add(url)
-            first_user = "python manage.py createsuperuser" if (app.path / "manage.py").exists() else "COMMAND"
+            manage = app.path / "manage.py"
+            has_django = manage.is_file() and (is_django(app) or b"django" in manage.read_bytes())
+            first_user = "python manage.py createsuperuser" if has_django else "COMMAND"
             which = f" --app {app.spec_name}" if len(self.spec.site.apps) > 1 else ""
             self.operator.log(f"Open {url} and log in, create something and upload a file. Ctrl-C ends the trial.")
             self.operator.log(f'For a first user, in another terminal: {self.command}{which} --run "{first_user}"')

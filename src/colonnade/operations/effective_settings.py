@@ -1,0 +1,88 @@
+"""Judges the settings that an app really has in its release, for `try` and `doctor`."""
+
+from __future__ import annotations
+
+import json
+import re
+import secrets
+from collections.abc import Iterator
+from dataclasses import replace
+from functools import partial
+
+from colonnade.components.app.api import root
+from colonnade.components.shared.programs import single_file
+from colonnade.design.mail_ports import line_to_open
+from colonnade.model.app import App
+from colonnade.model.finding import Finding
+from colonnade.model.plurals import first_few
+from colonnade.model.site import Site
+from colonnade.onhost.lib.unit_names import AppUnit
+from colonnade.onhost.programs.app.read_settings import MARK, Effective
+from colonnade.operations.deploy.run_command import LIVE, Invocation, exec_command, in_live_generation, in_release
+from colonnade.remote.connection import Remote
+from colonnade.remote.fleet import Fleet
+
+PYTHON = ("python3", "-")
+"""It gets the program on its standard input."""
+LIMIT = 60
+"""Seconds for the imports."""
+SENDS_NOTHING = re.compile(r"\.(console|dummy|locmem|filebased)\.")
+
+
+def is_django(app: App) -> bool:
+    return "DJANGO_SETTINGS_MODULE" in dict(app.env)
+
+
+async def find_wrong_settings(site: Site, fleet: Fleet) -> list[Finding]:
+    """Asks the live release of each Django app. Other frameworks show their settings only after the app's start."""
+    findings = []
+    for app in filter(is_django, site.apps):
+        servers = fleet.reached(site.servers_of(app))
+        # The diagnostics report servers that do not answer.
+        answers, _ = await fleet.run_on(partial(_of_live_release, site, app), servers[:1])
+        for answer in answers.values():
+            findings += answer
+    return findings
+
+
+async def _of_live_release(site: Site, app: App, remote: Remote) -> list[Finding]:
+    if (await remote.run(f"test -e {root(app)}/{LIVE}")).status:
+        return []
+    invocation = await in_live_generation(remote, app, in_release(app, PYTHON))
+    effective = await read_effective(remote, AppUnit(app.name, f"exec-{secrets.token_hex(4)}").stem, invocation)
+    if effective is None:
+        hint = f"colonnade exec --app {app.spec_name} -- python3 -m django check"
+        return [Finding("warning", app.spec_name, "its settings cannot be checked: they could not be imported", hint)]
+    return [Finding("warning", app.spec_name, *problem) for problem in problems(site, effective)]
+
+
+async def read_effective(remote: Remote, unit: str, invocation: Invocation) -> Effective | None:
+    """Runs an invocation of PYTHON. Returns None if the app's import fails."""
+    bounded = replace(invocation, properties=(*invocation.properties, f"RuntimeMaxSec={LIMIT}"))
+    result = await remote.run(exec_command(unit, bounded, terminal=False), single_file("app.read_settings").encode())
+    return parsed(result.text)
+
+
+def parsed(output: str) -> Effective | None:
+    line = re.search(rf"(?m)^{MARK}(.*)", output)
+    return json.loads(line[1]) if line else None
+
+
+def problems(site: Site, effective: Effective) -> Iterator[tuple[str, str]]:
+    """Yields each problem with its cure."""
+    if effective["development"]:
+        hint = "set the variable that selects production in env"
+        yield f"the app chooses its settings for development: {', '.join(effective['development'])}", hint
+    host, port = effective["mail_host"], effective["mail_port"]
+    if SENDS_NOTHING.search(effective["mail_backend"]):
+        yield (
+            f"no mail is sent: the backend is {effective['mail_backend']}",
+            "set your mail provider in the app's settings",
+        )
+    elif host in ("localhost", "127.0.0.1", "::1"):
+        yield f"mail goes to {host}, and servers have no mail server", "set your mail provider in the app's settings"
+    elif host and (line := line_to_open(site, port)):
+        yield f"mail goes to {host}:{port}, and the firewall closes that port", line
+    if effective["local_links"]:
+        hint = 'for links to the site, set the variable behind each setting to "https://${DOMAIN}" in env'
+        yield f"settings lead to localhost: {first_few(effective['local_links'], 5)}", hint

@@ -1,0 +1,62 @@
+"""The real program reads the settings of made-up apps, and its answer is judged."""
+
+import subprocess
+import sys
+
+import pytest
+
+from colonnade.components.shared.programs import single_file
+from colonnade.design.mail_ports import closed_mail_ports
+from colonnade.operations.effective_settings import parsed, problems
+from tests.init.projects import write
+from tests.sites import designed
+
+CONSOLE = "'django.core.mail.backends.console.EmailBackend'"
+MAILERS = f"MAILERS = {{'default': {{'BACKEND': {CONSOLE}}}}}"
+
+
+def problems_of(folder, files, *target, **variables):
+    write(folder, files)
+    program = single_file("app.read_settings")
+    output = subprocess.check_output(
+        [sys.executable, "-", *target], input=program, cwd=folder, env=variables, text=True
+    )
+    return [f"{text}: {cure}" for text, cure in problems(designed("trio").layout.site, parsed(output))]
+
+
+@pytest.mark.parametrize(
+    ("settings", "expected"),
+    [
+        (f"DEBUG = True\nprint('hello', end='')\n{MAILERS}", []),
+        (f"DEBUG = True\nif DEBUG:\n    EMAIL_BACKEND = {CONSOLE}", ["DEBUG = True in shop", "no mail is sent"]),
+        (f"{MAILERS}\nINSTALLED_APPS = ['allauth']", ["no mail is sent"]),
+        ("INSTALLED_APPS = ['allauth']", ["mail goes to localhost"]),
+        ("EMAIL_HOST, EMAIL_PORT = 'smtp.example.com', 587", ['egress = ["587/tcp"] in [firewall]']),
+        ("EMAIL_BACKEND = 'anymail.backends.mailgun.EmailBackend'", []),
+        ("ENVIRONMENT, SITE_ROOT = 'local', 'http://localhost:8000'", ["ENVIRONMENT = local", "localhost: SITE_ROOT"]),
+    ],
+)
+def test_djangos_settings(tmp_path, settings, expected):
+    files = {"shop.py": f"INSTALLED_APPS = []\n{settings}", "on_site.py": "from shop import *\nDEBUG = False"}
+    texts = problems_of(tmp_path, files, DJANGO_SETTINGS_MODULE="on_site")
+    assert all(part in text for part, text in zip(expected, texts, strict=True))
+
+
+def test_the_settings_behind_a_factory_that_starts_a_thread(tmp_path):
+    source = """import threading
+class BaseSettings: ...
+def make():
+    threading.Thread(target=threading.Event().wait).start()
+    settings = BaseSettings()
+    settings.frontend_host = "http://localhost:5173"
+    return lambda: settings
+"""
+    (text,) = problems_of(tmp_path, {"shop.py": source}, "shop:make()")
+    assert text.startswith("settings lead to localhost: FRONTEND_HOST")
+
+
+def test_a_variable_with_a_closed_port_is_named_without_its_value():
+    variables = {"MAIL_PORT": "587", "EMAIL_URL": "smtp+ssl://a:secret@example.com:465", "PAGES": "25"}
+    texts = list(closed_mail_ports(designed("trio").layout.site, variables))
+    assert [text.partition(",")[0] for text in texts] == ["MAIL_PORT names port 587", "EMAIL_URL names port 465"]
+    assert "secret" not in str(texts)
