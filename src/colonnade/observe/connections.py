@@ -2,18 +2,11 @@
 
 from __future__ import annotations
 
-import json
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from colonnade.components.shared.postgres.psql import psql
-from colonnade.model.scripts import sql_script
 from colonnade.model.site import Site
-from colonnade.remote.connection import Remote
-
-# A frozen PostgreSQL must not freeze the view.
-TIMEOUT = "timeout 10"
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,12 +39,6 @@ class Usage:
     limit: int
     units: dict[str, int]
     """The unit with the most connections is the first."""
-
-
-async def read_connections(remote: Remote) -> list[Connection]:
-    sql, problem = sql_script("observe", "connections").encode(), "its connections cannot be read"
-    lines = await remote.require(f"{TIMEOUT} {psql('postgres')}", problem, sql, "colonnade status")
-    return [Connection(remote.server.name, **json.loads(line)) for line in lines.splitlines()]
 
 
 def running(connections: Iterable[Connection]) -> list[Connection]:

@@ -19,7 +19,8 @@ from colonnade.model.rules import Severity
 from colonnade.model.site import Role, Site
 from colonnade.observe import prometheus
 from colonnade.observe.app_outages import AppOutage, describe_outage, troubled_apps, with_outages
-from colonnade.observe.connections import Connection, read_connections
+from colonnade.observe.connections import Connection
+from colonnade.observe.connections_query import read_connections
 from colonnade.observe.prometheus import Alert
 from colonnade.observe.status import DEGRADED, DOWN, SERVING, SiteStatus
 from colonnade.observe.stuck_work import with_stuck_work

@@ -17,7 +17,7 @@ from colonnade.model.layout import Layout
 from colonnade.model.scripts import sql_script
 from colonnade.model.site import Role
 from colonnade.observe import prometheus
-from colonnade.observe.connections import TIMEOUT, read_connections
+from colonnade.observe.connections_query import TIMEOUT, read_connections
 from colonnade.observe.heartbeat import LiveServer, live_fleet
 from colonnade.observe.top import (
     LIVE_SECONDS,
