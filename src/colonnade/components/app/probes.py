@@ -108,7 +108,6 @@ def release_probe_name(app: App) -> str:
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
-    yield from record_watch.probes(layout)
     for app in layout.site.apps_on(server):
         if not app.workers:
             current = f"readlink {RELEASES}/{app.name}/current"
@@ -118,6 +117,7 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
         yield from _background_probes(app)
         yield bounds_probe(layout, app)
         yield old_copies_probe(app)
+    yield from record_watch.probes(layout)
 
 
 def worker_probes(layout: Layout, server: Server, app: App) -> Iterable[Probe]:

@@ -21,6 +21,7 @@ if TYPE_CHECKING:
 
 PROGRAM = "/etc/colonnade/watch-record"
 UNIT = "/etc/systemd/system/colonnade-live-record-watch.service"
+NONE_MISSED = "none missed"
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
@@ -40,13 +41,14 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
 
 def probes(layout: Layout) -> Iterable[Probe]:
     for app in layout.site.apps if len(layout.listeners_of("endpoints", "readiness")) > 1 else ():
-        command = f"cat {missed_note(app.name)} 2>/dev/null || true"
+        command = f"cat {missed_note(app.name)} 2>/dev/null || echo {NONE_MISSED}"
         yield Probe("app", f"changes of {app.spec_name}", command, partial(read_missed, app.name))
 
 
 def read_missed(app: str, output: Output) -> Result:
-    if output.code:
+    note = output.text.strip()
+    if output.code or not note:
         return Status.UNKNOWN, "they cannot be read", NO_FACTS
-    if note := output.text.strip():
+    if note != NONE_MISSED:
         return Status.DEGRADED, f"{note}: colonnade apply", ProbeFacts(app=app, details={"behind": note})
-    return Status.OK, "none missed", NO_FACTS
+    return Status.OK, NONE_MISSED, NO_FACTS
