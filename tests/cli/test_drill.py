@@ -25,6 +25,7 @@ def test_drills_that_have_ended_are_told_when_a_later_one_is_interrupted(
     monkeypatch.setattr(drill, "open_session", lambda *words: None)
     monkeypatch.setattr(drill, "drill_target", lambda session: SimpleNamespace(lab=True))
     monkeypatch.setattr(drill, "selected_drills", lambda names, ground: [])
+    monkeypatch.setattr(drill, "obtain_root", lambda log: None)
     monkeypatch.setattr(drill, "run_all", interrupted)
     with pytest.raises(KeyboardInterrupt):
         drill.run_drills(["all"], Path("colonnade.toml"), report=tmp_path / "here")

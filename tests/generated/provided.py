@@ -16,7 +16,8 @@ PATH = re.compile(
     r"(?<![\w/.-])(?<!=-)(?:/etc/(?:colonnade|haproxy|keepalived|pgbouncer|prometheus)/|/usr/local/lib/colonnade/)"
     r"[\w./@+-]*\w(?![\w./@+-]*[%$*])"
 )
-STATE = re.compile(r"/(?:var/lib|var/log|run)/colonnade[\w-]*(?=/)")
+# nginx's `if (-f PATH)` asks whether a file is there.
+STATE = re.compile(r"(?<!if \(-f )/(?:var/lib|var/log|run)/colonnade[\w-]*(?=/)")
 FOLDERS = {"State": "/var/lib/", "Runtime": "/run/", "Logs": "/var/log/"}
 MADE_AT_RUN_TIME = (*MARKERS, "/etc/colonnade/patroni/conf.d/")
 UNUSED = {

@@ -26,7 +26,7 @@ from tests.promises.surface import commands
 READING = (
     *("check", "check --connect", "plan", "status", "doctor", "trace", "logs", "releases", "explain", "schema"),
     *("backup list", "backup sheet", "drill list", "secrets list", "secrets operators", "secrets key"),
-    *("secrets get TOKEN", "events", "operators line anna"),
+    *("secrets get TOKEN", "events", "operators line anna", "db tunnel", "db reader bi"),
     *("db export ../dump", "uploads export ../files", "psql", "dashboard", "alerts test", "check --live", "top"),
 )
 CHANGING = """

@@ -83,7 +83,8 @@ HEALTHY: dict[str, Sequence[str]] = {
     "collations": [""],
     "pooling": ["", rows({"app": "web", "statement": "SET TimeZone='Etc/UTC'"})],
     "dead rows": [""],
-    "integer keys": "",
+    "integer keys": ["", rows()],
+    "the archive": [""],
     "bloat": [""],
     "corruption": ["unmarked\n"],
 }
@@ -95,7 +96,8 @@ def test_a_healthy_server_has_no_problem(name: str, text: str) -> None:
 
 
 def test_every_diagnostic_is_tested() -> None:
-    assert DIAGNOSTICS.keys() == HEALTHY.keys()
+    # That diagnostic reads only the spec: see tests/components/test_concurrency.py.
+    assert DIAGNOSTICS.keys() == HEALTHY.keys() | {"recommended keys"}
 
 
 @pytest.mark.parametrize(
@@ -180,7 +182,7 @@ def test_every_diagnostic_is_tested() -> None:
         (
             PUBLIC,
             certificate(end=NOW + 20 * DAY),
-            f"20 the certificate of {HOST} ends; buy the next one: docs/certificates.md",
+            f"20 the certificate of {HOST} ends; buy the next one: docs/domains.md",
         ),
         (
             "destinations of alerts",

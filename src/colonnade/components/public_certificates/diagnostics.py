@@ -22,7 +22,7 @@ def read_end(name: str, answer: Answer) -> Iterable[Problem]:
     days = max(0, (end - answer.now) / DAY)
     if not renewal and end and not error:
         if days < BOUGHT_DAYS:
-            yield Problem(f"the certificate of {name} ends", "buy the next one: docs/certificates.md", days)
+            yield Problem(f"the certificate of {name} ends", "buy the next one: docs/domains.md", days)
     elif not end or answer.now > renewal + (end - renewal) / 4:
         why = f": {error}" if error else ""
         yield Problem(f"the certificate of {name} expires and is not renewed{why}", "colonnade status", days)

@@ -60,7 +60,7 @@ class ProcessTable(Table):
     health: Line | None = Field(
         default=None,
         examples=["find $COLONNADE_TMP/alive -mmin -2 | grep -q ."],
-        description="A command that exits with 0 while the process works. It runs every 20 seconds, with the "
+        description="The command that exits with 0 while the process works. It runs every 20 seconds, with the "
         "process's `/tmp` in `$COLONNADE_TMP`. A copy that has passed before restarts after three failures in a row.",
     )
     overlap: bool = Field(

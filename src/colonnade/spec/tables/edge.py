@@ -78,7 +78,7 @@ class AccessTable(ScopeTable):
     deny_agents: tuple[Annotated[Line, Field(min_length=3, max_length=200)], ...] = Field(
         default=(),
         examples=[["ExampleBot"]],
-        description="A request gets 403 if its User-Agent header contains one of these texts, in upper or lower case.",
+        description="The texts in a User-Agent header for which a request gets 403, in upper or lower case.",
     )
     public: Paths = Field(
         default=(), examples=["/webhooks"], description="The paths that stay open to everybody despite the rule."
