@@ -39,6 +39,7 @@ from colonnade.drill.workload.schema import prepare, remove
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.progress import server_lines
+from colonnade.model.site import Role
 from colonnade.remote.fleet import open_fleet
 from colonnade.remote.waiting import waiting_for
 
@@ -138,7 +139,11 @@ class DrillRun:
     def _chosen_workloads(self) -> tuple[Workload, ...]:
         """A site that promises consistent reads has to keep that in every drill."""
         reads_back = self.drill.needs_consistent_reads or has_read_barrier(self.target.site)
-        return (*WORKLOADS.values(), READ_BACK) if reads_back else tuple(WORKLOADS.values())
+        workloads = dict(WORKLOADS)
+        if len(self.target.site.with_role(Role.DB)) == 1:
+            # There can be no second primary, and a checker with nothing to check makes the drill inconclusive.
+            del workloads["primaries"]
+        return (*workloads.values(), READ_BACK) if reads_back else tuple(workloads.values())
 
     @asynccontextmanager
     async def _workloads(self, routes: Routes) -> AsyncIterator[None]:

@@ -8,10 +8,14 @@ from colonnade.drill.history import History, Operation, Result
 from colonnade.drill.judgement.verdict import Measure
 from colonnade.model.site import Site
 
+# These faults break no balancer, and concern all addresses alike.
+OF_WHOLE_APP = ("flood", "hang")
+
 
 def set_apart(history: History, site: Site) -> tuple[History, tuple[Measure, ...]]:
     """The history of the other addresses, and how many requests failed at those of balancers that were broken."""
-    broken = [site.by_name[injection.server] for injection in history.injections if injection.server in site.by_name]
+    injections = [injection for injection in history.injections if injection.fault not in OF_WHOLE_APP]
+    broken = [site.by_name[injection.server] for injection in injections if injection.server in site.by_name]
     # `http.get` and the like; the client's name has its address.
     places = tuple(f"@{address}/" for server in broken for address in site.fixed_addresses(server))
     if not places:
