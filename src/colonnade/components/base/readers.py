@@ -34,5 +34,6 @@ def sshd_section(site: Site, server: Server) -> str:
 def reader_resources(site: Site, server: Server) -> Iterator[Resource]:
     if destinations(site, server):
         lines = [f"restrict,port-forwarding {reader.ssh_key} {reader.role}\n" for reader in readers_of(site)]
-        yield User(ACCOUNT)
+        # sshd refuses an account whose shell is missing, and a minimal Debian has no nologin.
+        yield User(ACCOUNT, login_shell="/bin/false")
         yield File(KEYS, f"# {MANAGED}\n{''.join(lines)}")
