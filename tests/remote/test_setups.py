@@ -146,7 +146,11 @@ def test_a_password_manager_leaves_only_the_public_half_on_disk(ssh, agent, monk
     assert "unlock the password manager" in ssh.refusal("IdentitiesOnly yes", key=key)
 
 
-@pytest.mark.parametrize("line", [b"damaged", b"|1|damaged " + OTHER.export_public_key(), b"@what a b", b"\xff\xfe"])
+@pytest.mark.parametrize(
+    "line",
+    [b"damaged", b"|1|damaged " + OTHER.export_public_key(), b"@what a b", b"\xff\xfe"],
+    ids=["word", "hash", "marker", "bytes"],
+)
 @pytest.mark.parametrize("is_in_spec", [True, False])
 def test_a_damaged_line_of_known_hosts_is_passed_over_and_admits_nobody(ssh, line, is_in_spec):
     file = ssh.known if is_in_spec else None
