@@ -1,7 +1,7 @@
 -- Gives the readers of this database exactly their rights, and writes nothing if they have them.
 -- :'readers' is a JSON object. For each role it has a list of tables, or null for all tables of the app.
 SET search_path = pg_catalog, pg_temp;
-SET colonnade.readers = :'readers';
+SELECT set_config('colonnade.readers', :'readers', false) AS readers \gset
 
 DO $$
 DECLARE
