@@ -1,6 +1,7 @@
 """What a reader and a tunnel may do. On one server they reach the primary, where only their rights stop a write."""
 
 import signal
+import socket
 import subprocess
 from dataclasses import replace
 
@@ -71,7 +72,6 @@ def test_a_reader_gets_no_more_by_turning_read_only_off(anna, statement):
         (["-s", "sftp"], "open failed"),
         (["-W", "127.0.0.1:5432"], "administratively prohibited"),
         (["-W", "127.0.0.1:6433"], "administratively prohibited"),
-        (["-W", "/run/postgresql/.s.PGSQL.5432"], "open failed"),
         (["-N", "-R", "7000:127.0.0.1:7000"], "remote port forwarding failed"),
     ],
 )
@@ -79,6 +79,19 @@ def test_a_readers_key_opens_nothing_else(site, words, refusal):
     done = subprocess.run([*ssh(site, "anna", "a"), *words], input="", text=True, capture_output=True, timeout=60)
     assert done.returncode == 255
     assert refusal in done.stderr
+
+
+def test_a_readers_key_reaches_no_unix_socket(site, tmp_path):
+    local = tmp_path / "socket"
+    words = [*ssh(site, "anna", "a"), "-N", "-L", f"{local}:/run/postgresql/.s.PGSQL.5432"]
+    with subprocess.Popen(words) as process, socket.socket(socket.AF_UNIX) as client:
+        try:
+            until(lambda: client.connect_ex(str(local)) == 0, "ssh does not listen")
+            # PostgreSQL would wait a minute for the client's first message.
+            client.settimeout(30)
+            assert client.recv(1) == b""
+        finally:
+            process.terminate()
 
 
 def test_each_port_takes_only_its_own_logins(site, anna, bi):
