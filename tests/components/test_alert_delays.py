@@ -22,6 +22,7 @@ RELEASED = {
     "AddressMisrouted": 80,
     "AddressUnheld": 40,
     "AlertsNotSent": 140,
+    "ArchiveRefusesWal": 670,
     "BackupNotRestorable": 310,
     "CertificateEnds": 310,
     "CustomDomainsLeave": 610,

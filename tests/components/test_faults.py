@@ -95,10 +95,9 @@ def test_every_daemon_that_serves_can_be_killed_frozen_and_stopped(name: str) ->
     for server, design in designed(name).servers.items():
         own = {(fault.component, fault.name) for fault in faults(name) if fault.server == server}
         for component, resources in design.components:
-            # The units of these run once, or only take notes.
-            if component not in ("ballast", "base", "events", "nftables", "reserved_blocks", "statements") and any(
-                isinstance(resource, Unit) for resource in resources
-            ):
+            # The units of these run once, only take notes, or only watch sessions.
+            serve_nobody = ("ballast", "base", "databases", "events", "nftables", "reserved_blocks", "statements")
+            if component not in serve_nobody and any(isinstance(resource, Unit) for resource in resources):
                 assert {(component, "kill"), (component, "freeze"), (component, "stop")} <= own, (server, component)
 
 

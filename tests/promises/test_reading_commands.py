@@ -20,6 +20,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.spec import load
 from colonnade.spec.secrets.operator_key import identity
 from colonnade.spec.secrets.store import open_contents, read_vault, set_secret, store_vault
+from tests.generated.values import DEPLOY_KEY
 from tests.promises.specs import SERVERS, SITE, write_project
 from tests.promises.surface import commands
 
@@ -41,7 +42,12 @@ CHANGING = """
 def spec(tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path / "config"))
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
-    app = {"path": ".", "wsgi": "shop:app", "uploads": "media"}
+    app = {
+        "path": ".",
+        "wsgi": "shop:app",
+        "uploads": "media",
+        "database": {"readers": {"bi": {"ssh_key": DEPLOY_KEY}}},
+    }
     file = write_project({**SITE, "servers": SERVERS, "apps": {"web": app}}, tmp_path)
     monkeypatch.chdir(file.parent)
     return file

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 TOKEN = re.compile(
-    r"""(?P<comment>(?<!\S)\#.*)|\\.|'[^']*'|"(?:\\.|[^"\\])*+"|\$\([^()]*\)|[<>]&|&>|(?P<end>&&|\|\||[;&|\n])|."""
+    r"""(?P<comment>(?<!\S)\#.*)|\\.|'[^']*'|"(?>\\.|[^"\\])*+"|\$\([^()]*\)|[<>]&|&>|(?P<end>&&|\|\||[;&|\n])|."""
 )
 HERE_DOCUMENT = re.compile(r"""(?ms)(<<-? *["']?(\w+)[^\n]*)\n.*?^\s*\2$""")
 BLOCK = re.compile(r"(?:(?:if|elif|while|until|then|else|do|[{!]|(?:function )?\w+ ?\(\) ?\{?|[^\s()]+\))(?: +|$))+")

@@ -88,7 +88,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         CRITICAL,
         "database",
         "the archive refuses the primary's WAL",
-        "New commits cannot be restored, and no backup succeeds. Was a server reset to a snapshot of its disk?",
+        "New commits cannot be restored, and no backup succeeds. A server may have been reset to a snapshot.",
         for_="10m",
     )
     found = f"time() - {metric('gap_timestamp_seconds')}"
