@@ -55,6 +55,8 @@ CASES = {
     "one in a hundred fails": ("serving", requests(200, 30, rate=100) + requests(500, 30)),
     "a failover is over": ("serving", requests(500, 30, 5, rate=20) + requests(200, 5, rate=20)),
     "a failover is over, and nobody came since": ("serving", requests(500, 30, 6, rate=20)),
+    "one error, long after a failover": ("serving", requests(500, 110, 100, rate=6) + requests(500, 7, 6)),
+    "one error, long after a burst": ("serving", requests(500, 101, 100, rate=60) + requests(500, 7, 6)),
     "a quiet site is repaired": ("serving", requests(500, 280, rate=1 / 20) + requests(200, 6)),
     "visitors leave long polls": ("serving", GOOD + requests(499, 100, rate=0.5, seconds=20)),
     "visitors click on": ("serving", requests(499, 20, rate=5)),

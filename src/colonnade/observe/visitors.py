@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
-from statistics import median
+from statistics import median_low
 
 from colonnade.onhost.steps.visitor_results import ABANDONED, ANSWERED, ERROR, Results
 
@@ -90,7 +90,9 @@ def _ongoing(counts: Sequence[Count], results: Collection[str]) -> Tally | None:
     silence = ages[0]
     tally = _tally(counts, results, max(SHORTEST, ages[-1] + 1))
     answered_since = sum(count.requests for count in counts if count.age < silence and count.result == ANSWERED)
-    usual_gap = median([older - newer for newer, older in pairwise(ages)] or [1])
+    gaps = [older - newer for newer, older in pairwise(ages)]
+    # One gap is no pace: it may lie between an outage that is over and a stray error.
+    usual_gap = median_low(gaps) if len(gaps) > 1 else 1
     missing_by_time = silence / usual_gap
     missing_by_requests = answered_since * tally.failed / (tally.requests - answered_since)
     has_stopped = silence >= SHORTEST and max(missing_by_time, missing_by_requests) >= MISSING
