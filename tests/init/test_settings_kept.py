@@ -28,11 +28,11 @@ connections.settings  # Fills in the defaults of each database.
 names = (name for name in dir(settings) if name.isupper() and name != "SETTINGS_MODULE")
 print(json.dumps(dict(leaf for name in names for leaf in leaves(name, getattr(settings, name)))))
 """
-LOGIN = ("HOST", "PORT", "NAME", "USER", "PASSWORD")
+CONNECTION = ("HOST", "PORT", "NAME", "USER", "PASSWORD", "CONN_HEALTH_CHECKS")
 OF_THE_SITE = {
     *("DEBUG", "SECRET_KEY", "ALLOWED_HOSTS", "CSRF_TRUSTED_ORIGINS", "STATIC_ROOT"),
     *("SECURE_PROXY_SSL_HEADER", "SESSION_COOKIE_SECURE", "CSRF_COOKIE_SECURE"),
-    *(f"DATABASES.default.{key}" for key in LOGIN),
+    *(f"DATABASES.default.{key}" for key in CONNECTION),
     *("LOGGING.handlers.site.class", "LOGGING.handlers.site.level", "LOGGING.loggers.django.request.handlers"),
 }
 """What may differ in every project."""
@@ -94,7 +94,7 @@ SHAPES = {
     "SQLite": (SQLITE, {"DATABASES.default.ENGINE", "DATABASES.default.OPTIONS.timeout"}),
     "django-environ": (ENVIRON, set()),
     "dj-database-url": (HEROKU, {"DATABASES.default.OPTIONS.sslmode", "COMPRESS_ROOT"}),
-    "aliases": (TENANTS, {"DATABASES.default.OPTIONS.sslmode", *(f"DATABASES.audit.{key}" for key in LOGIN)}),
+    "aliases": (TENANTS, {"DATABASES.default.OPTIONS.sslmode", *(f"DATABASES.audit.{key}" for key in CONNECTION)}),
     "object store": (BUCKET, {"STATIC_URL", "STORAGES.staticfiles.BACKEND", "COLLECTFASTA_ENABLED"}),
 }
 """Each with what must differ besides."""
@@ -141,6 +141,7 @@ def test_only_what_the_site_decides_differs(tmp_path, shape):
     before, after = effective(site, "wiki.settings"), effective(site, "colonnade_settings")
     assert differences(before, after) - OF_THE_SITE == of_shape
     assert (after["DATABASES.default.HOST"], after["DATABASES.default.NAME"]) == ("'/run/colonnade-endpoints'", "'web'")
+    assert after["DATABASES.default.CONN_HEALTH_CHECKS"] == "True"
     assert after["STATIC_URL"] == repr(site.apps[0].static_url)
     assert after["LOGGING.loggers.django.request.handlers"] == "['mail', 'site']"
     assert before["CSRF_TRUSTED_ORIGINS"].strip("[]") in after["CSRF_TRUSTED_ORIGINS"]
