@@ -118,7 +118,8 @@ def test_the_verdict_stands_on_top_and_every_drill_in_the_summary() -> None:
 
 
 def test_in_flight_is_explained_with_the_time_that_the_budgets_allow() -> None:
-    others = (budget for budget in BUDGETS if budget.name not in ("primary-lost-bulk", "outage"))
+    said_to_be_longer = ("primary-lost-bulk", "workers-hung", "overload", "outage")
+    others = (budget for budget in BUDGETS if budget.name not in said_to_be_longer)
     *_, deaf, lost, moved = sorted(others, key=lambda budget: budget.window)
     words = words_of(page(Campaign(())))
     assert f"within {deaf.window:g} s where a balancer receives nothing" in words

@@ -1589,7 +1589,7 @@ groups:
       tier: database
     annotations:
       summary: the archive refuses the primary's WAL
-      description: New commits cannot be restored, and no backup succeeds. Was a server reset to a snapshot of its disk?
+      description: New commits cannot be restored, and no backup succeeds. A server may have been reset to a snapshot.
       runbook_url: docs/runbooks/ArchiveRefusesWal.md
       steps: 'Look at:
 
