@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 
+from colonnade.apply.execute import split_unused
 from colonnade.apply.plan import make_plan
 from colonnade.components.haproxy.options import HaproxyOptions
 from colonnade.model.design import Design, ServerDesign
@@ -62,6 +63,14 @@ def test_what_prepares_comes_before_everything_else() -> None:
     assert prepared[:4] == ["remember", "files", "files", "install"]
     users = [change.step for change in plan.of((PREPARE,))["a"] if change.step["op"] == "user"]
     assert [bool(step["groups"]) for step in users] == sorted(bool(step["groups"]) for step in users)
+
+
+def test_new_roles_reach_all_database_servers_at_once_because_replicas_wait_for_the_primary() -> None:
+    site = example("guestbook")
+    apps = tuple(replace(app, timeout=99, database=replace(app.database, schemas=("jobs",))) for app in site.apps)
+    at_once, in_turn = split_unused(replan("guestbook", design_of(replace(site, apps=apps))).of(("databases",)))
+    assert (list(at_once), in_turn) == (["db1", "db2", "db3"], {})
+    assert [change.action for change in at_once["db1"]] == ["change", "restart", "run"]
 
 
 def test_an_option_reloads_who_reads_it() -> None:

@@ -76,6 +76,9 @@ def _affects_nothing_running(change: Change, actual: Actual) -> bool:
         return not change.stops
     if change.component == GENERATION:
         return change.action == "start"
+    component = discover().get(change.component)
+    if component and component.changes_at_once:
+        return True
     return all(unit["component"] != change.component for unit in actual.manifest["units"].values())
 
 

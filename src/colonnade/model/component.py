@@ -137,6 +137,8 @@ class Component:
     """What a new server of its role copies from an older one: what is drained, what is in maintenance."""
     admits_members: bool = False
     """It lets other servers in. A server that is removed still applies it, so that its successor can join."""
+    changes_at_once: bool = False
+    """Its servers wait for each other in an apply, so they cannot take turns. None of its units may serve anybody."""
     runs_after_removal: bool = False
     """The server had it before it was part of the site, and needs it afterwards."""
     rests_on_standby: bool = False

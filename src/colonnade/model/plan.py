@@ -76,7 +76,7 @@ class Change:
     stops: bool = False
     """The component stops serving on this server for a moment."""
     first: bool = False
-    """No unit of the component has run on this server: a change interrupts nothing."""
+    """No unit of the component has served on this server: a change interrupts nothing."""
     step: Step = field(default_factory=lambda: NoStep(op="none"), repr=False)
 
     @property

@@ -47,5 +47,6 @@ COMPONENT = Component(
     after=("patroni",),
     resources=resources,
     alerts=alerts,
+    changes_at_once=True,
     rests_on_standby=True,
 )
