@@ -100,6 +100,10 @@ def test_the_data_outlives_a_damaged_backup_and_a_new_archive(site):
     asyncio.run(restore.restore_in_place(session, restore.RestoreRequest(moment, skip=(damaged,)), yes=True))
     assert_rows(running, 1)
 
+    # Any primary but a has to reach the first repository over the network.
+    if running.is_primary(a):
+        running.patronictl(a, "switchover --force --leader a")
+        assert running.await_whole()[0] is not a
     asyncio.run(new_archive.begin_new_archive(session, yes=True))
     assert_rows(running, 1)
     for keeper in (a, b):
