@@ -164,7 +164,8 @@ def test_an_app_changes_from_asgi_to_a_command_and_back(streams: LabSite) -> Non
         for text in (before.replace(asgi, command), before):
             streams.spec.write_text(text)
             streams.run("apply", "-e", "lab", "--yes")
-            assert streams.status()["verdict"] == "serving"
+            status = streams.status()
+            assert status["verdict"] == "serving", status["reasons"]
             streams.run("deploy", "-e", "lab", "--app", "other")
             # The release before it has another runtime.
             refused = streams.run("rollback", "-e", "lab", "--app", "other", check=False)
