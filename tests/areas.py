@@ -295,9 +295,12 @@ AREAS = {
     ),
     "renaming": Area("lab/renaming", "apply/stored_data */delete_data operations/unused_data spec/checks/app_names"),
     "restores": Area(
-        _in("operations/restore", "programs reset_disk last_copy one_app") + _in("daemons", "replacement"),
-        "onhost/steps/choose_backup onhost/programs/pgbackrest operations/backup/server_programs "
-        "onhost/lib/void_backups onhost/steps/kept_data",
+        _in("operations/restore", "programs"),
+        "onhost/steps/choose_backup onhost/programs/pgbackrest operations/backup/server_programs",
+    ),
+    "restores-resets": Area(
+        _in("operations/restore", "reset_disk last_copy one_app") + _in("daemons", "replacement"),
+        "onhost/programs/pgbackrest onhost/lib/void_backups onhost/steps/kept_data",
     ),
     "rules": Area(_in("golden", "rules receivers test_alert"), "components/*/alerts.py components/prometheus"),
     "scaling": Area(
