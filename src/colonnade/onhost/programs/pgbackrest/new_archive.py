@@ -30,8 +30,8 @@ def main(*words: str) -> None:
 
 
 def check(data: OwnData) -> None:
-    # A keeper on another server admits only requests that name the stanza.
-    if refused_write(*PGBACKREST, data.stanza):
+    # A keeper on another server admits only requests that name the stanza, and pgBackRest 2.55 removes no file there.
+    if refused_write(*PGBACKREST, data.stanza) == "put":
         sys.exit("the storage of the backups takes no writes: check its quota and the rights of its key")
     (info,) = json.loads(output(*PGBACKREST, data.stanza, "--repo=1", "--output=json", "info"), strict=False)
     identifiers = [database["system-id"] for database in info["db"]]
