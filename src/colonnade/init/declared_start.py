@@ -118,7 +118,7 @@ def _add_step(start: Start, step: str) -> None:
 
 
 def _read_configuration(server: ServerLine, root: Path, folders: list[Path]) -> None:
-    """Adds the options of the server's file. gunicorn reads gunicorn.conf.py without being told to."""
+    """Adds the options of the server's file. gunicorn reads gunicorn.conf.py by default."""
     names = {
         "gunicorn": server.options.get("config", "gunicorn.conf.py"),
         "uwsgi": server.options.get("ini") or "".join(server.arguments[:1]),

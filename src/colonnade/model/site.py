@@ -95,7 +95,7 @@ class Access:
     port: int | None = None
     """To which the operator connects."""
     sshd_ports: tuple[int, ...] = ()
-    """On which sshd is told to listen. Without any, that is left to the server's own configuration."""
+    """The ports on which sshd listens. Without any, the configuration of the server decides."""
 
     @property
     def open_ports(self) -> tuple[int, ...]:

@@ -54,7 +54,7 @@ def test_open_transactions_hold_up_neither_a_migration_nor_a_failover(site):
 
         site.lab("stop", "a")
         assert operator.ask("INSERT INTO users VALUES ('after'); SELECT count(*) FROM users") == "2"
-        assert True in [has_ended(console) for console in consoles]
+        assert any(has_ended(console) for console in consoles)
         until(lambda: anna.ask(ON_REPLICA) == "t|3", "the reader does not come back", 60)
         until(lambda: "after" in anna.ask("TABLE users"), "the replica does not catch up", 60)
         assert "note text" in anna.dump()
