@@ -39,6 +39,7 @@ def status_of(entries, connections=(), servers=WELL):
 
 GOOD = requests(200, 290)
 DEAD = requests(200, 290, 12) + requests(500, 12)
+BURST = requests(200, 61, 60, rate=35) + requests(500, 61, 60, rate=9)
 CASES = {
     "no visitors": ("serving", []),
     "all fail": ("down", DEAD),
@@ -57,6 +58,8 @@ CASES = {
     "a failover is over, and nobody came since": ("serving", requests(500, 30, 6, rate=20)),
     "one error, long after a failover": ("serving", requests(500, 110, 100, rate=6) + requests(500, 7, 6)),
     "one error, long after a burst": ("serving", requests(500, 101, 100, rate=60) + requests(500, 7, 6)),
+    "two errors, long after a burst among answers": ("serving", BURST + requests(502, 35, 34) + requests(502, 7, 6)),
+    "all fail on a quiet site, three requests a visitor": ("down", requests(500, 280, rate=1 / 40) * 3),
     "a quiet site is repaired": ("serving", requests(500, 280, rate=1 / 20) + requests(200, 6)),
     "visitors leave long polls": ("serving", GOOD + requests(499, 100, rate=0.5, seconds=20)),
     "visitors click on": ("serving", requests(499, 20, rate=5)),

@@ -90,24 +90,28 @@ def _ongoing(counts: Sequence[Count], results: Collection[str]) -> Tally | None:
     silence = ages[0]
     tally = _tally(counts, results, max(SHORTEST, ages[-1] + 1))
     answered_since = sum(count.requests for count in counts if count.age < silence and count.result == ANSWERED)
-    gaps = [older - newer for newer, older in pairwise(ages)]
-    # One gap is no pace: it may lie between an outage that is over and a stray error.
-    usual_gap = median_low(gaps) if len(gaps) > 1 else 1
-    missing_by_time = silence / usual_gap
+    missing_by_time = silence / _usual_gap(ages, tally)
     missing_by_requests = answered_since * tally.failed / (tally.requests - answered_since)
     has_stopped = silence >= SHORTEST and max(missing_by_time, missing_by_requests) >= MISSING
     return None if has_stopped or tally.failed < FEWEST else tally
 
 
+def _usual_gap(ages: Sequence[int], tally: Tally) -> int:
+    """Returns the seconds that usually pass between two failures."""
+    if tally.share > MOST:
+        # The requests of one visitor fail together, so the pace is that of the visitors.
+        ages = sorted(set(ages))
+    gaps = [max(1, older - newer) for newer, older in pairwise(ages)]
+    # One gap is no pace: it may lie between an outage that is over and a stray error.
+    return median_low(gaps) if len(gaps) > 1 else 1
+
+
 def _latest_ages(failures: Iterable[Count]) -> list[int]:
-    """Returns the seconds in which the latest failures happened, the newest first."""
-    ages, total = set(), 0
+    """Returns the age of each of the latest failures, the newest first."""
+    ages = []
     for failure in sorted(failures, key=lambda failure: failure.age):
-        ages.add(failure.age)
-        total += failure.requests
-        if total >= ENOUGH:
-            break
-    return sorted(ages)
+        ages += [failure.age] * failure.requests
+    return ages[:ENOUGH]
 
 
 def _tally(counts: Iterable[Count], failed_results: Collection[str], seconds: int) -> Tally:
