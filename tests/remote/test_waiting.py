@@ -56,3 +56,15 @@ def test_a_line_follows_its_wait_and_ends_with_it(clock):
 def test_without_time_it_does_not_pause(clock):
     assert not asyncio.run(Wait(0, 1).pause())
     assert clock == [0]
+
+
+def test_texts_that_take_turns_are_no_progress(clock):
+    wait, texts = Wait(60, 0), ("replays WAL: 632 bytes left", "has replayed WAL up to 167772160")
+    for clock[0] in range(100):
+        assert wait.is_over({"b": texts[clock[0] % 2]}) == (clock[0] > 60)
+
+
+def test_long_work_that_begins_anew_is_progress(clock):
+    wait = Wait(10, 0)
+    for clock[0] in range(100):
+        assert not wait.is_over({"b": f"copies: {clock[0] % 50} MB"})

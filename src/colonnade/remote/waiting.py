@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import re
 import weakref
+from collections import deque
 from collections.abc import Awaitable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from copy import copy
@@ -23,6 +24,8 @@ SAY_EVERY = 2.0
 REPEAT_EVERY = 60.0
 # Seconds between two updates of the time in a line.
 TICK = 0.2
+# A server that repeats one of its last so many texts goes in circles, and makes no progress.
+REMEMBERED = 8
 
 # The command line sets it: any command logs in.
 on_slow_login: Report = silent
@@ -78,7 +81,7 @@ class Wait:
     def __init__(self, seconds: float, every: float, report: Report = silent) -> None:
         self.seconds, self._every, self._lines = seconds, every, WaitLines(report)
         self._since = monotonic()
-        self._progress: dict[str, str] = {}
+        self._last_texts: dict[str, deque[str]] = {}
         weakref.finalize(self, self._lines.close)
 
     async def pause_or_raise(
@@ -97,9 +100,11 @@ class Wait:
         return True
 
     def is_over(self, progress: Mapping[str, str], reason: Mapping[str, str] | None = None) -> bool:
-        if progress.items() - self._progress.items():
-            self._since = monotonic()
-        self._progress.update(progress)
+        for name, text in progress.items():
+            last_texts = self._last_texts.setdefault(name, deque(maxlen=REMEMBERED))
+            if text not in last_texts:
+                last_texts.append(text)
+                self._since = monotonic()
         is_over = monotonic() >= self._since + self.seconds
         self._lines.show({} if is_over else progress or reason or {})
         return is_over

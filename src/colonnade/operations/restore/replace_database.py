@@ -14,6 +14,7 @@ from functools import partial
 from colonnade.components.databases.api import APPLY as APPLY_ROLES
 from colonnade.components.patroni.api import RESET, is_unknown, role_of, start_command
 from colonnade.components.pgbackrest.api import ROOT
+from colonnade.components.shared.postgres.replication import as_primary_sees
 from colonnade.errors import UserError
 from colonnade.model.layout import Layout
 from colonnade.model.postgres import Postgres
@@ -194,7 +195,7 @@ class DatabaseReplacement:
         await self._run(start_command(self.layout), names)
         wait = Wait(within, 0.5, server_lines(self.log))
         while True:
-            readings = await run_probes(self.layout, self.fleet, names)
+            readings = as_primary_sees(await run_probes(self.layout, self.fleet, {self.primary, *names}))
             running = [name for name in names if role_of(readings[name]) in ("primary", "streaming")]
             lags = {name: position - _position(readings[name]) for name in running}
             behind = {name: f"replays WAL: {lag:,} bytes left" for name, lag in lags.items() if lag > 0}
