@@ -3,17 +3,32 @@
 from __future__ import annotations
 
 import ast
+import json
 import subprocess
 import sys
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 
 from colonnade import cli
-from colonnade.cli.common.given_options import COMMAND, given, remember, verb_first, with_given_options
+from colonnade.cli.common.given_options import (
+    COMMAND,
+    given,
+    remember,
+    verb_first,
+    with_given_options,
+    with_given_options_in_html,
+)
 from colonnade.cli.common.session import terminal
+from colonnade.cli.status import show
+from colonnade.observe.detached import DetachedCommands
+from colonnade.observe.status import judge
+from colonnade.operations.status_report import StatusReport
+from tests.readings import all_well
+from tests.sites import example
 
 
 @pytest.mark.parametrize(
@@ -101,6 +116,19 @@ def test_a_note_during_an_apply_repeats_them(options, capsys):
     with terminal().apply_progress(SimpleNamespace(changes=())) as progress:
         progress.note("it stays behind until: colonnade apply")
     assert "until: colonnade apply -e lab\n" in capsys.readouterr().err
+
+
+def test_the_reasons_in_the_json_of_status_repeat_them(options, capsys):
+    remember(["status", "-e", "lab"])
+    site = example("trio")
+    status = replace(judge(site, all_well(site), ()), reasons=("try: colonnade restart",))
+    show(SimpleNamespace(site=site, ca_path=Path()), StatusReport(status), "json", DetachedCommands())
+    assert json.loads(capsys.readouterr().out)["reasons"] == ["try: colonnade restart -e lab"]
+
+
+def test_a_page_repeats_them_as_text(options):
+    remember(["dashboard", "-e", "lab", "-f", "r&d"])
+    assert with_given_options_in_html("<p>colonnade top</p>") == "<p>colonnade top -e lab -f &#x27;r&amp;d&#x27;</p>"
 
 
 def test_no_verb_prints_a_command_without_them() -> None:

@@ -47,17 +47,17 @@ async def _diagnose(session: Session) -> list[Finding]:
     async with open_fleet(session.site.servers, session.site.access) as fleet:
         findings = [*await diagnose(session.layout(), fleet), *settings_findings(session.site)]
         findings += process_findings(session.site)
-        findings += _with_options(await find_unused_data(session.site, fleet))
-        findings += _with_options(await find_old_pythons(session.site, fleet))
-        findings += _with_options(await find_wrong_settings(session.site, fleet))
-        findings += _with_options(await find_unsaved_releases(session, fleet))
-        findings += _with_options(secrets_findings(session.loaded))
+        findings += await find_unused_data(session.site, fleet)
+        findings += await find_old_pythons(session.site, fleet)
+        findings += await find_wrong_settings(session.site, fleet)
+        findings += await find_unsaved_releases(session, fleet)
+        findings += secrets_findings(session.loaded)
         report = await read_status_report(session, fleet)
-        unfinished = _with_options(operation.as_finding(session.site) for operation in report.unfinished)
+        unfinished = [operation.as_finding(session.site) for operation in report.unfinished]
         # For the dashboard, without outages: it would show them until the next run.
-        diagnosis = Diagnosis(time(), (*unfinished, *findings))
+        diagnosis = Diagnosis(time(), tuple(_with_options([*unfinished, *findings])))
         await write_metrics(session.site, fleet, "doctor", as_samples(diagnosis), HELP)
-    return [*unfinished, *_with_options(outage_findings(session.site, report)), *findings]
+    return _with_options([*unfinished, *outage_findings(session.site, report), *findings])
 
 
 def _with_options(findings: Iterable[Finding]) -> list[Finding]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import html
 import re
 import shlex
 from collections.abc import Sequence
@@ -57,6 +58,11 @@ def remember(words: Sequence[str]) -> None:
 def with_given_options(text: str) -> str:
     """Commands in a message, so that they mean the site that this run is about."""
     return COMMAND.sub(_repeated, text)
+
+
+def with_given_options_in_html(markup: str) -> str:
+    """Lets the commands on a page mean the site that this run is about."""
+    return COMMAND.sub(lambda match: html.escape(_repeated(match)), markup)
 
 
 def _repeated(match: re.Match[str]) -> str:

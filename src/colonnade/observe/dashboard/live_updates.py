@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Callable
 from time import monotonic
 
 from colonnade.observe.dashboard.page import Parts, parts, title
@@ -18,8 +18,9 @@ HEARTBEAT = 1.0
 class LiveUpdates:
     """One for all pages: a snapshot is rendered once, however many look. A slow page skips what it missed."""
 
-    def __init__(self, name: str) -> None:
+    def __init__(self, name: str, complete_commands: Callable[[str], str] = str) -> None:
         self.name = name
+        self.complete_commands = complete_commands
         self.latest: Snapshot | None = None
         self._parts: Parts = {}
         self._shown = 0.0
@@ -33,7 +34,8 @@ class LiveUpdates:
         self._news.set()
 
     def publish(self, snapshot: Snapshot) -> None:
-        self._parts, self.latest, self._shown = parts(snapshot), snapshot, monotonic()
+        self._parts = {name: self.complete_commands(html) for name, html in parts(snapshot).items()}
+        self.latest, self._shown = snapshot, monotonic()
         self._number += 1
         self._news.set()
         self._news = asyncio.Event()

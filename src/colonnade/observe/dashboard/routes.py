@@ -35,7 +35,7 @@ def application(hub: LiveUpdates, token: str, hosts: Collection[str]) -> ASGIApp
 def routes(hub: LiveUpdates) -> list[BaseRoute]:
     async def page(request: Request) -> Response:
         user = request.scope.get("user_name", "")
-        return HTMLResponse(render_page(hub.latest, hub.name, user))
+        return HTMLResponse(hub.complete_commands(render_page(hub.latest, hub.name, user)))
 
     async def events(_: Request) -> Response:
         return StreamingResponse(hub.events(), media_type="text/event-stream", headers={"X-Accel-Buffering": "no"})
