@@ -235,7 +235,7 @@ AREAS = {
         "onhost/steps/sum_paths",
     ),
     "outages": Area(
-        _in("daemons", "integer_keys") + _in("lab/outages", "survival repairs drills"),
+        _in("daemons", "integer_keys") + _in("lab/outages", "runtimes survival repairs drills"),
         "observe/app_outages observe/visitors observe/connections */status_report onhost/steps/visitor_results "
         "components/patroni/scripts/integer-keys operations/deploy/free_connections drill/*overload drill/fault/flood",
     ),
