@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from colonnade.components.patroni.api import RESET
+from colonnade.components.patroni.configuration import ON_ROLE_CHANGE
 from colonnade.components.patroni.guards import FAILOVER, HANG_DETECTOR, HANG_DETECTOR_SERVICE, UNITS
 from colonnade.onhost.programs.patroni.failover import FENCE
 from tests.daemons.database import database
@@ -138,14 +139,25 @@ def test_the_guards_end_the_lease_of_a_frozen_and_of_a_lost_primary(root, tmp_pa
             until(lambda replica=replica: not replica.succeeds(f"test -e {FENCE}"), "the fence stays", 60)
 
 
-def test_a_reader_that_holds_up_replay_does_not_hold_up_the_promotion(root, tmp_path):
-    with database(root, tmp_path, "ab", 'postgres.settings.max_standby_streaming_delay = "10min"') as running:
-        primary, replica = running.await_whole()
-        primary.sql("SET synchronous_commit = remote_apply", "CREATE TABLE orders ()")
-        replica.start("reader", f"{AS_POSTGRES} psql -c BEGIN -c 'TABLE orders' -c '\\! sleep 600'")
-        waits = "SELECT count(*) FROM pg_locks WHERE relation = 'orders'::regclass"
-        until(lambda: replica.sql(waits) == "1", "the reader has no lock")
+def test_readers_that_hold_up_replay_hold_up_neither_the_promotion_nor_the_next_commit(root, tmp_path):
+    with database(root, tmp_path, "abc", 'postgres.settings.max_standby_streaming_delay = "10min"') as running:
+        primary, *replicas = running.await_whole()
+
+        def answers(query):
+            return {replica.sql(query) for replica in replicas}
+
+        primary.sql("CREATE TABLE orders ()")
+        until(lambda: answers("SELECT to_regclass('orders')") == {"orders"}, "a replica lacks the table")
+        for replica in replicas:
+            replica.start("reader", f"{AS_POSTGRES} psql -c BEGIN -c 'TABLE orders' -c '\\! sleep 600'")
+        locks = "SELECT count(*) FROM pg_locks WHERE relation = 'orders'::regclass"
+        until(lambda: answers(locks) == {"1"}, "a reader has no lock")
         primary.sql("ALTER TABLE orders ADD note text")
-        until(lambda: replica.sql(waits) == "2", "replay does not wait")
+        until(lambda: answers(locks) == {"2"}, "replay does not wait")
+        replicas[0].run(f"{AS_POSTGRES} {ON_ROLE_CHANGE} on_reload replica shop")
+        assert answers(locks) == {"2"}, "a reload without a failover has ended a reader"
+
         running.crash(primary)
-        assert running.await_primary(replica).sql("SELECT count(note) FROM orders") == "0"
+        insert = "INSERT INTO orders VALUES ('new')"
+        running.await_primary(*replicas).run(f'timeout 60 {AS_POSTGRES} psql -c "{insert}"')
+        until(lambda: answers("TABLE orders") == {"new"}, "the other replica does not follow")

@@ -155,7 +155,8 @@ def _postgresql(layout: Layout, server: Server) -> dict[str, Any]:
         "bin_name": {"pg_basebackup": COPY_PRIMARY, "pg_rewind": REWIND},
         "before_stop": BEFORE_STOP,
         **({"pre_promote": BEFORE_PROMOTION} if is_synchronous(layout) else {}),
-        "callbacks": {"on_role_change": ON_ROLE_CHANGE},
+        # A reload is how Patroni gives a replica another primary.
+        "callbacks": {"on_role_change": ON_ROLE_CHANGE, "on_reload": ON_ROLE_CHANGE},
         # A former primary returns to where the new one began, and needs its WAL since the checkpoint before that. If it
         # has less, it copies the new primary's data. `rewind` first makes sure that the primary has no bad page.
         "remove_data_directory_on_rewind_failure": True,

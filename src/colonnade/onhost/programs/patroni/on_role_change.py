@@ -3,12 +3,14 @@
 A replica that tried to lead as well, and lost, looks again only a second later. Until a replica follows the new primary
 nobody acknowledges a commit. A change of a key wakes the replicas.
 
-PostgreSQL replays all its WAL before a promotion, and would wait for a reader that holds a lock. So this ends them.
+A replica replays all its WAL before it is promoted, and before it follows a new primary. It would wait for a reader
+that holds a lock, so this ends such readers.
 """
 
 import os
 import subprocess
 import time
+from collections.abc import Callable
 from contextlib import suppress
 
 from colonnade.onhost.lib.commands import output_of
@@ -17,15 +19,21 @@ from colonnade.onhost.lib.own_files import read_settings, read_sql
 from colonnade.onhost.lib.patroni import Cluster, exit_on_failure
 
 END_READERS = read_sql(__name__, "end-readers.sql")
-# Seconds for which it watches the promotion.
-PROMOTION = 600
+FOLLOWS_PRIMARY = read_sql(__name__, "follows-primary.sql")
+# Seconds for which it watches the replay.
+REPLAY = 600
 
 
 def main(action: str, role: str, site: str) -> None:
-    if role not in ("primary", "promoted"):
-        return
     # A member of etcd may be lost with the former primary.
     cluster = Cluster(read_settings(), QuickEtcd)
+    if action == "on_reload":
+        end_readers(cluster.data, follows_primary)
+    elif role in ("primary", "promoted"):
+        help_promotion(cluster)
+
+
+def help_promotion(cluster: Cluster) -> None:
     # A restore leaves it on replicas, and a promotion removes only standby.signal. With it a primary does not start.
     with suppress(FileNotFoundError):
         os.unlink(f"{cluster.data}/recovery.signal")
@@ -35,16 +43,26 @@ def main(action: str, role: str, site: str) -> None:
         end_readers(cluster.data)
 
 
-def end_readers(data: str) -> None:
-    """Ends the transactions that hold up replay, until PostgreSQL is promoted."""
-    deadline = time.monotonic() + PROMOTION
+def end_readers(data: str, is_done: Callable[[], bool] = lambda: False) -> None:
+    """Ends the transactions that hold up replay, until PostgreSQL is promoted or the condition holds."""
+    deadline = time.monotonic() + REPLAY
     while time.monotonic() < deadline:
         # Most promotions have ended by then.
         time.sleep(0.3)
         if not os.path.exists(f"{data}/standby.signal"):
             return
         with suppress(subprocess.SubprocessError):
-            output_of("psql", "-qX", "-d", "postgres", text=END_READERS, timeout=10)
+            if is_done():
+                return
+            _query(END_READERS)
+
+
+def follows_primary() -> bool:
+    return _query(FOLLOWS_PRIMARY) == "t"
+
+
+def _query(sql: str) -> str:
+    return output_of("psql", "-AtqX", "-d", "postgres", text=sql, timeout=10).strip()
 
 
 def wake_replicas(cluster: Cluster) -> None:

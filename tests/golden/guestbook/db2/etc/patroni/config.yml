@@ -69,6 +69,7 @@ postgresql:
   pre_promote: /etc/colonnade/patroni/before-promotion
   callbacks:
     on_role_change: /etc/colonnade/patroni/on-role-change
+    on_reload: /etc/colonnade/patroni/on-role-change
   remove_data_directory_on_rewind_failure: true
   pgpass: /var/lib/postgresql/.pgpass_patroni
   authentication:
