@@ -7,7 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from colonnade.apply.older_sites.breaks import BACKUPS, LAB, LOGS, SCRAPES, TAKEOVER, upgrade_warnings
+from colonnade.apply.older_sites.breaks import BACKUPS, LAB, LOGS, TAKEOVER, upgrade_warnings
 from colonnade.design.older_defaults import with_older_apps
 from colonnade.spec import load
 from colonnade.version import VERSION
@@ -35,17 +35,17 @@ def warnings(site, *versions, older=None, inherited=(), is_lab=False):
 @pytest.mark.parametrize("versions", [[None], ["0.1.0"], [VERSION, "0.1.0"]])
 def test_an_older_site_hears_of_each_break(site_with, versions):
     site = site_with(web={**APP, "processes": {"queue": "x", "added": "y"}}, api={**APP, "prefix": "/api"})
-    defaults, *others, accel, pull, scrapes = warnings(site, *versions, older={"web": ["queue"]}, inherited=["MAIL"])
+    defaults, *others, accel, pull = warnings(site, *versions, older={"web": ["queue"]}, inherited=["MAIL"])
     assert 'TMPDIR = "/var/tmp"' in defaults
     assert "overlap = false if a process (queue)" in defaults and "settle = 0 if a process (queue)" in defaults
-    assert [*others, scrapes] == [LOGS, BACKUPS, SCRAPES]
+    assert others == [LOGS, BACKUPS]
     assert accel.startswith("on shop.example.com, an app's X-Accel-Redirect") and "MAIL" in pull
 
 
 def test_a_spec_that_states_the_keys_keeps_no_default(site_with):
     queue = {"command": "x", "overlap": True, "settle": 10}
     site = site_with(web={**APP, "tmp_size": "1G", "processes": {"queue": queue}})
-    assert warnings(site, "0.1.0", older={"web": ["queue"]}) == [LOGS, BACKUPS, SCRAPES]
+    assert warnings(site, "0.1.0", older={"web": ["queue"]}) == [LOGS, BACKUPS]
 
 
 @pytest.mark.parametrize("versions", [[], [VERSION]])
@@ -55,8 +55,8 @@ def test_new_and_upgraded_sites_hear_nothing(site_with, versions):
 
 def test_a_site_with_a_standby_hears_what_differs_at_a_takeover(tmp_path):
     site = load(write_pair(tmp_path)).site
-    assert warnings(site, "0.4.0.dev0") == [SCRAPES, TAKEOVER]
-    assert warnings(site, "0.4.0.dev0", is_lab=True) == [SCRAPES, TAKEOVER, LAB]
+    assert warnings(site, "0.4.0.dev0") == [TAKEOVER]
+    assert warnings(site, "0.4.0.dev0", is_lab=True) == [TAKEOVER, LAB]
     assert warnings(site, VERSION) == []
     (defaults,) = warnings(site, VERSION, older={"web": []})
     assert "For a standby" in defaults

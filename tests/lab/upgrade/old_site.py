@@ -17,6 +17,7 @@ from tests.lab.sites import LabSite, copied
 from tests.promises.releases import RELEASES, check_out, command_of
 
 BEFORE_0_4 = RELEASES[:3]
+BEFORE_0_5 = RELEASES[:4]
 SECOND_APP = """
 [apps.uploads]
 path = "files"

@@ -8,14 +8,16 @@ from pathlib import Path
 from time import time
 
 import pytest
+import yaml
 
+from colonnade.components import prometheus
 from tests.lab.backups.queries import ask
 from tests.lab.curl import asked
 from tests.lab.machines import on
 from tests.lab.releases import rewritten
 from tests.lab.sites import COMMAND, LabSite
 from tests.lab.traffic import traffic
-from tests.lab.upgrade.old_site import BEFORE_0_4, has_command, old_site
+from tests.lab.upgrade.old_site import BEFORE_0_4, BEFORE_0_5, has_command, old_site
 from tests.lab.upgrade.sessions import ask_cache, counted_visits, new_session, visit
 from tests.lab.uploaded_files import run
 from tests.lab.waiting import until
@@ -63,6 +65,7 @@ def take_over(old: LabSite, commit: str) -> None:
     apply_under_load(site, resets)
     processes_and_jobs_go_on(site)
     defaults_stay(site, is_older=commit in BEFORE_0_4)
+    assert scrape_intervals(site) == {"10s" if commit in BEFORE_0_5 else "20s"}
     assert set(before.seen.acknowledged) <= keys(site)
     assert visit(site, session) == 3
     # A name and its value.
@@ -99,6 +102,11 @@ def read_without_changes(site: LabSite, *, is_older: bool) -> None:
 
 def keys(site: LabSite, *options: str) -> set[str]:
     return set(ask(site, "SELECT key FROM entries", "--app", "web", *options).split())
+
+
+def scrape_intervals(site: LabSite) -> set[str]:
+    configs = (yaml.safe_load(on(site, server, f"cat {prometheus.CONFIG}")) for server in "abc")
+    return {config["global"]["scrape_interval"] for config in configs}
 
 
 def backup_list(site: LabSite) -> set[tuple[str, str]]:

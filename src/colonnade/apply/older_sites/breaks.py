@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.model.actual import Actual
 from colonnade.model.app import App
-from colonnade.model.site import Role, Site
+from colonnade.model.site import Site
 
 LOGS = (
     "scripts that read logs must change: the text of `colonnade logs` has no JSON (use -o json), --app includes "
@@ -17,7 +17,6 @@ LOGS = (
 )
 BACKUPS = "older backups will be deleted before their `days` are over when less than a fifth of a disk is free"
 TAKEOVER = "`take-over --lost` will stop if the bucket does not answer. To go on then, a script needs --without-bucket"
-SCRAPES = "monitors will scrape every 20 s instead of 10 s: a `rate()` in your own queries needs a window of a minute"
 LAB = "the lab now has buckets of its own: run `colonnade lab up` instead of this apply"
 
 
@@ -71,8 +70,6 @@ def _since_0_4(site: Site, inherited: Sequence[str]) -> Iterator[str]:
 
 
 def _since_0_5(site: Site, *, is_lab: bool) -> Iterator[str]:
-    if site.with_role(Role.MONITOR):
-        yield SCRAPES
     if site.partner:
         yield TAKEOVER
     # `lab up` gives the bucket its CA.

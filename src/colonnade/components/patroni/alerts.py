@@ -17,7 +17,7 @@ WARNING, CRITICAL, INFO = Severity.WARNING, Severity.CRITICAL, Severity.INFO
 
 
 def alerts(layout: Layout) -> Iterable[Rule]:
-    yield from _leader()
+    yield from _leader(layout)
     if len(layout.with_role(Role.DB)) > 1:
         yield from _followers(layout)
     yield corruption.ALERT
@@ -25,7 +25,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
     yield from _load(layout)
 
 
-def _leader() -> Iterable[Rule]:
+def _leader(layout: Layout) -> Iterable[Rule]:
     yield AlertRule(
         "NoPrimary",
         "(sum(patroni_primary) or vector(0)) == 0",
@@ -38,7 +38,7 @@ def _leader() -> Iterable[Rule]:
     )
     yield AlertRule(
         "TwoPrimaries",
-        f"sum{recent('patroni_primary')} > 1",
+        f"sum{recent('patroni_primary', layout.scrape_seconds)} > 1",
         CRITICAL,
         "database",
         "{{ $value }} PostgreSQL servers claim to be primary",

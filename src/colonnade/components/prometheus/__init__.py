@@ -49,13 +49,13 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
 
 
 def rules(layout: Layout) -> str:
-    return _rules_file(layout.rules, layout.site.option(PrometheusOptions).runbooks)
+    return _rules_file(layout.rules, layout.site.option(PrometheusOptions).runbooks, layout.scrape_seconds)
 
 
 @lru_cache(maxsize=16)
-def _rules_file(rules: tuple[Rule, ...], runbooks: str) -> str:
+def _rules_file(rules: tuple[Rule, ...], runbooks: str, scrape_seconds: int) -> str:
     """The same on every monitor, and mostly the same after a change of the site."""
-    return as_yaml({"groups": rule_groups(rules, runbooks)})
+    return as_yaml({"groups": rule_groups(rules, runbooks, scrape_seconds)})
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:

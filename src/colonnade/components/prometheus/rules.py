@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.components.shared.lost_server import SITE_WARNINGS
-from colonnade.model.rules import SCRAPE_SECONDS, AlertRule, Recording, Rule, Severity
+from colonnade.model.rules import OLDER_SCRAPE_SECONDS, SCRAPE_SECONDS, AlertRule, Recording, Rule, Severity
 
 # An alert that waits so long is evaluated once a minute, not after each scrape.
 SLOW_MINUTES = 5
@@ -18,12 +18,27 @@ SECONDS = {"s": 1, "m": 60, "h": 3600}
 LOST = 'ALERTS{alertname="ServerDown",alertstate="firing"}'
 # scripts/reference writes it from docs/runbooks, which an installed colonnade does not have.
 STEPS = Path(__file__).with_name("runbook_steps.json")
+# These alerts wait to outlast a scrape, so they wait less on a site that keeps the older interval.
+OLDER_WAITS = {
+    "AddressHeldTwice": "20s",
+    "AddressUnheld": "20s",
+    "EtcdNoLeader": "20s",
+    "FailsafeMode": "30s",
+    "NoCachePrimary": "30s",
+    "NoPrimary": "45s",
+    "NoSynchronousStandby": "30s",
+    "TierDown": "20s",
+    "TwoPrimaries": "20s",
+    "WritesHang": "20s",
+}
 
 
-def rule_groups(rules: Iterable[Rule], runbooks: str) -> list[dict[str, Any]]:
+def rule_groups(rules: Iterable[Rule], runbooks: str, scrape_seconds: int = SCRAPE_SECONDS) -> list[dict[str, Any]]:
     """Recordings first, since a group is evaluated in order; then the urgent alerts, each tier's, and the slow."""
     all_rules = tuple(rules)
     alerts = [rule for rule in all_rules if isinstance(rule, AlertRule)]
+    if scrape_seconds == OLDER_SCRAPE_SECONDS:
+        alerts = [replace(rule, for_=OLDER_WAITS.get(rule.name, rule.for_)) for rule in alerts]
     tiers: dict[str, list[dict[str, Any]]] = {}
     for rule in alerts:
         if not (_is_urgent(rule) or _is_slow(rule)):
@@ -33,7 +48,7 @@ def rule_groups(rules: Iterable[Rule], runbooks: str) -> list[dict[str, Any]]:
     return [
         {"name": "recorded", "rules": [_recording(rule) for rule in all_rules if isinstance(rule, Recording)]},
         {"name": "urgent", "rules": [_alert(rule, runbooks) for rule in alerts if _is_urgent(rule)]},
-        *({"name": tier, "interval": f"{SCRAPE_SECONDS}s", "rules": members} for tier, members in tiers.items()),
+        *({"name": tier, "interval": f"{scrape_seconds}s", "rules": members} for tier, members in tiers.items()),
         {"name": "slow", "interval": "1m", "rules": slow},
     ]
 

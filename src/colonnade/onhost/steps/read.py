@@ -24,6 +24,7 @@ from colonnade.onhost.steps.release_state import history
 
 RELEASES = "/srv/colonnade"
 POSTGRES_RECORD = "/etc/colonnade/postgresql-version"
+PROMETHEUS_CONFIG = "/etc/prometheus/prometheus.yml"
 UNITS = ("/etc/systemd/system", "/usr/lib/systemd/system")
 # Its environment file.
 WORKER = "/etc/colonnade/apps/{}-1.env"
@@ -51,6 +52,7 @@ class MeasuredFacts(TypedDict):
     name_servers: list[str]
     postgres_version: str
     older_apps: dict[str, list[str]]
+    has_older_scrapes: bool
 
 
 class ServerState(TypedDict):
@@ -175,7 +177,13 @@ def facts(address: str, public: Sequence[str], manifest: Document) -> MeasuredFa
         "name_servers": name_servers(),
         "postgres_version": postgres_version(),
         "older_apps": older_apps(manifest),
+        "has_older_scrapes": has_older_scrapes(),
     }
+
+
+def has_older_scrapes() -> bool:
+    """Returns whether this server's Prometheus has the interval of the releases before 0.5."""
+    return "global:\n  scrape_interval: 10s\n" in text_or_empty(PROMETHEUS_CONFIG)
 
 
 def postgres_version() -> str:
