@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import os
+import pty
+import subprocess
+
 import pytest
 
 from colonnade.onhost.lib.standby_paths import FROZEN
@@ -24,6 +28,23 @@ def replay_on(pair, visitor, server):
     on(pair.lab, server, f"touch {FROZEN}")
 
 
+def take_over_at_a_terminal(pair):
+    """Answers yes to `take-over --lost`, and returns all that it prints. Without a bucket, the command must fail."""
+    keyboard, terminal = pty.openpty()
+    words = [pair.lab.command, "take-over", "--lost", "-e", STANDBY]
+    try:
+        os.write(keyboard, b"y\n")
+        done = subprocess.run(
+            words, cwd=pair.lab.spec.parent, stdin=terminal, capture_output=True, text=True, timeout=900
+        )
+    finally:
+        os.close(keyboard)
+        os.close(terminal)
+    print(done.stderr, done.stdout)
+    assert done.returncode
+    return done.stderr + done.stdout
+
+
 def test_the_member_with_most_commits_is_promoted_and_the_old_site_is_stopped_without_the_bucket(pair):
     pair.lab.spec.with_name("colonnade.standby.toml").write_text(THREE_SERVERS)
     pair.lab.lab("up")
@@ -35,7 +56,8 @@ def test_the_member_with_most_commits_is_promoted_and_the_old_site_is_stopped_wi
     pair.lab.lab("stop", "a")
     with pair.bucket.silent():
         assert "--lost --without-bucket" in pair.run(STANDBY, "take-over", "--lost", "--yes", check=False)
-        said = pair.run(STANDBY, "take-over", "--lost", "--without-bucket", "--yes", check=False)
+        said = take_over_at_a_terminal(pair)
+        assert "that only the bucket has" in said and "Go on?" in said
         assert "s2 is the primary" in said and "colonnade deploy" in said and "serves:" not in said
 
         pair.lab.lab("start", "a")

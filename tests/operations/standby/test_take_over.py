@@ -6,12 +6,14 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from colonnade.errors import UserError
+from colonnade.errors import Exit, UserError
 from colonnade.model.finding import Finding
 from colonnade.onhost.lib import standby_paths as paths
+from colonnade.operations.operator import Operator
 from colonnade.operations.standby import decide, promotion, take_over
 from tests.operations.standby.faults import (
     KINDS,
+    all_goes,
     assert_ends_well,
     begun_handover,
     bucket_goes,
@@ -98,6 +100,42 @@ def test_a_silent_bucket_chooses_nothing(new_world):
     with pytest.raises(UserError, match="take-over --lost --without-bucket"):
         world.take_over(world.new, lost=True)
     assert world.old.serves and not any(paths.FROZEN in server.files for server in world.new.servers.values())
+
+
+@pytest.mark.parametrize("loss", [bucket_goes, all_goes])
+def test_a_script_needs_no_option_to_go_on_without_a_deleted_bucket(new_world, loss):
+    loss(world := new_world())
+    world.bucket_is_deleted, world.new.live = True, {"web"}
+    with pytest.raises(UserError, match="has no backups"):
+        world.take_over(world.new, lost=True)
+    assert_ends_well(world, world.new)
+
+
+@pytest.mark.parametrize("loss", [bucket_goes, all_goes])
+def test_an_operator_is_asked_whether_to_go_on_without_a_silent_bucket(new_world, loss):
+    loss(world := new_world())
+    shown = []
+    world.new.session.operator, world.new.live = Operator(confirm=lambda _: shown.extend(world.log)), {"web"}
+    with pytest.raises(UserError, match="has no backups"):
+        world.take_over(world.new, lost=True, yes=False)
+    assert any("the writes and releases that only the bucket has" in line for line in shown)
+    assert_ends_well(world, world.new)
+
+
+def test_without_an_answer_the_standby_follows_as_before(new_world):
+    bucket_goes(world := new_world())
+    with pytest.raises(UserError) as refused:
+        world.take_over(world.new, lost=True, yes=False)
+    assert refused.value.exit_code == Exit.NEEDS_CONFIRMATION and world.old.serves
+    assert not any(paths.FROZEN in server.files or server.takeover for server in world.new.servers.values())
+
+
+def test_a_deleted_bucket_does_not_let_a_call_off_ignore_a_silent_partner(new_world):
+    begun_handover(world := new_world())
+    bucket_goes(world)
+    world.bucket_is_deleted, world.new.has_ssh = True, False
+    with pytest.raises(UserError, match="says whether it has taken over"):
+        world.take_over(world.old, lost=True)
 
 
 @pytest.mark.parametrize(("command", "aim"), [("take_over", "new"), ("take_over", "old"), ("stand_by", "old")])

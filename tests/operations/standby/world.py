@@ -252,6 +252,7 @@ class World:
         self.now, self.next_look, self.log = float(START), START + standby_watch.EVERY, []
         self.old, self.new = Site(self, production), Site(self, standby)
         self.bucket_is_up, self.objects = True, {}
+        self.bucket_is_deleted = False
         self.archived = {self.old.name: START, self.new.name: START}
         self.release_saved_at = 0
         self.calls, self.on_call, self.waits = [], lambda number: None, []
@@ -267,8 +268,8 @@ class World:
     def other(self, site):
         return self.new if site is self.old else self.old
 
-    def take_over(self, site, **options):
-        return self.run(take_over.take_over(site.session, Request(yes=True, **options)))
+    def take_over(self, site, yes=True, **options):
+        return self.run(take_over.take_over(site.session, Request(yes=yes, **options)))
 
     def stand_by(self, site):
         return self.run(stand_by.stand_by(site.session, yes=True))
@@ -330,6 +331,8 @@ class World:
 
     def send(self, bucket, method, key, query, body, patience):
         if not self.here.site.reaches_bucket:
+            if self.bucket_is_deleted:
+                return 404, b"<Error><Code>NoSuchBucket</Code></Error>"
             raise Failed("timed out")
         if method == "PUT":
             self.objects[key] = body

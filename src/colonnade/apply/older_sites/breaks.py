@@ -1,4 +1,4 @@
-"""Names what an upgrade changes for a spec or a script that worked. The changelog calls each of these a break. Pure."""
+"""Names what an upgrade changes for a spec or a script that worked. The changelog lists each of these. Pure."""
 
 from __future__ import annotations
 
@@ -16,7 +16,10 @@ LOGS = (
     "requests (add --role app), journalctl needs --namespace='*' for apps, and a process's unit can end in a letter"
 )
 BACKUPS = "older backups will be deleted before their `days` are over when less than a fifth of a disk is free"
-TAKEOVER = "`take-over --lost` will stop if the bucket does not answer. To go on then, a script needs --without-bucket"
+TAKEOVER = (
+    "`take-over --lost --yes` will stop if the bucket does not answer, because it may hold commits. "
+    "To give them up, a script needs --without-bucket"
+)
 LAB = "the lab now has buckets of its own: run `colonnade lab up` instead of this apply"
 
 

@@ -13,6 +13,7 @@ from colonnade.onhost.lib.standby_paths import TAKEOVER
 from colonnade.onhost.steps.release_state import text
 
 NAME = "takeover.json"
+NO_SUCH_BUCKET = "the bucket does not exist: its provider answers 404"
 
 
 class Takeover(TypedDict):
@@ -53,7 +54,9 @@ def keep_newest(takeover: Takeover) -> Takeover:
 def fetch(place: Place, patience: float = PATIENCE) -> Takeover | None:
     """Returns the bucket's record, or None before the first takeover. Raises Failed if the bucket does not say."""
     status, body = _request(place, "GET", b"", patience)
-    if status == 404 and b"NoSuchBucket" not in body:
+    if status == 404 and b"NoSuchBucket" in body:
+        raise Failed(NO_SUCH_BUCKET)
+    if status == 404:
         return None
     if status != 200:
         raise Failed(f"the bucket answers {status} when asked which site serves")

@@ -6,11 +6,11 @@ After it, only the new site can serve, and no step before its start needs the bu
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import Enum, auto
 
 from colonnade.errors import Exit, UserError
-from colonnade.onhost.steps.takeover_record import Takeover
+from colonnade.onhost.steps.takeover_record import NO_SUCH_BUCKET, Takeover
 from colonnade.operations.standby.situation import Situation, Stage
 
 AGAIN = "run the command again"
@@ -64,6 +64,15 @@ class Request:
     without_bucket: bool = False
     ignore_checks: bool = False
     yes: bool = False
+
+
+def with_implied_options(situation: Situation, request: Request) -> Request:
+    """Adds --without-bucket to --lost if the operator is going to be asked, or if there is no bucket to wait for."""
+    if not (request.lost and situation.own.follows and situation.bucket_problem):
+        return request
+    if request.yes and NO_SUCH_BUCKET not in situation.bucket_problem:
+        return request
+    return replace(request, without_bucket=True)
 
 
 def remaining_steps(situation: Situation, request: Request) -> list[Step]:

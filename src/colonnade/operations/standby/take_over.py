@@ -24,7 +24,14 @@ from colonnade.operations.session import Session
 from colonnade.operations.standby import apps, hand_over, promotion, texts
 from colonnade.operations.standby.caches import empty_caches
 from colonnade.operations.standby.checks import accept_obstacles, read_obstacles
-from colonnade.operations.standby.decide import Request, Step, next_record, remaining_steps, way_out
+from colonnade.operations.standby.decide import (
+    Request,
+    Step,
+    next_record,
+    remaining_steps,
+    way_out,
+    with_implied_options,
+)
 from colonnade.operations.standby.following import (
     await_any_follower,
     await_followers,
@@ -61,6 +68,7 @@ async def take_over(
     async with AsyncExitStack() as stack:
         pair = await stack.enter_async_context(open_pair(session, VERB))
         situation, failures = await pair.settle()
+        request = with_implied_options(situation, request)
         steps = remaining_steps(situation, request)
         if Step.STOP_SERVING in steps:
             # The loss of the old site, and so of its lock, must not end a takeover.
@@ -134,6 +142,7 @@ class _Run:
             accept_obstacles(new, obstacles, ignore=True)
             if problem := self.situation.bucket_problem:
                 self.log(texts.without_bucket(partner.name, problem))
+                self.log(texts.ONLY_IN_BUCKET)
             replayed = max(follower["replayed"] for follower in followers.values())
             await self._confirm(texts.before_lost(new.site, partner.name, replayed, time(), partner.running))
         except BaseException:

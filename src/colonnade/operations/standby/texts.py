@@ -20,6 +20,11 @@ DATABASE_SECONDS = 15
 # Seconds in which an old site that runs and reaches the bucket has read the record, and stopped.
 FENCE_SECONDS = EVERY + 5
 
+ONLY_IN_BUCKET = (
+    "Going on loses the writes and releases that only the bucket has, so the apps need a deploy. "
+    "If the bucket may come back, you can wait for it instead."
+)
+
 # What the operator reads during a step. The other steps ask, show their own progress, or take no time.
 WAITS = {
     Step.FETCH_RELEASES: "the releases of {old} from the bucket",
