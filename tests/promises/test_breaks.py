@@ -7,7 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from colonnade.apply.older_sites.breaks import BACKUPS, LAB, LOGS, TAKEOVER, upgrade_warnings
+from colonnade.apply.older_sites.breaks import BACKUPS, LOGS, TAKEOVER, upgrade_warnings
 from colonnade.design.older_defaults import with_older_apps
 from colonnade.spec import load
 from colonnade.version import VERSION
@@ -23,13 +23,13 @@ def site_with(tmp_path):
     return lambda **apps: load(write_project({**SITE, "servers": SERVERS, "apps": apps}, tmp_path)).site
 
 
-def warnings(site, *versions, older=None, inherited=(), is_lab=False):
+def warnings(site, *versions, older=None, inherited=()):
     """Each version has applied one server. 0.1.0 and 0.2.0 left no record, and 0.3.0 called itself 0.1.0."""
     records = ({"last_apply": {"colonnade": version}} if version else {} for version in versions)
     actual = {str(n): SimpleNamespace(manifest={"units": {"etcd": {}}, **own}) for n, own in enumerate(records)}
     actual["new"] = SimpleNamespace(manifest={"units": {}})
     marked = with_older_apps(site, {"a": replace(FACTS, older_apps=older or {})})
-    return list(upgrade_warnings(marked, actual, inherited, is_lab=is_lab))
+    return list(upgrade_warnings(marked, actual, inherited))
 
 
 @pytest.mark.parametrize("versions", [[None], ["0.1.0"], [VERSION, "0.1.0"]])
@@ -56,7 +56,6 @@ def test_new_and_upgraded_sites_hear_nothing(site_with, versions):
 def test_a_site_with_a_standby_hears_what_differs_at_a_takeover(tmp_path):
     site = load(write_pair(tmp_path)).site
     assert warnings(site, "0.4.0.dev0") == [TAKEOVER]
-    assert warnings(site, "0.4.0.dev0", is_lab=True) == [TAKEOVER, LAB]
     assert warnings(site, VERSION) == []
     (defaults,) = warnings(site, VERSION, older={"web": []})
     assert "For a standby" in defaults

@@ -27,7 +27,7 @@ from colonnade.model.resources import Package
 from colonnade.observe.status_json import dashboard_url
 from colonnade.operations.deploy.build_targets import build_targets
 from colonnade.operations.deploy.connect import bundles
-from colonnade.operations.lab_bucket import make_up_keys, played_buckets, start_buckets
+from colonnade.operations.lab_bucket import enable_buckets, make_up_keys, played_buckets, start_buckets
 from colonnade.operations.own_addresses import require_lab
 from colonnade.spec import Loaded, load
 from colonnade.spec.environments import LAB
@@ -119,7 +119,8 @@ def up(
     loaded = load(file, LAB)
     obtain_root(log)
     require_fit_computer()
-    make_up_keys(loaded)
+    enable_buckets(loaded.state)
+    make_up_keys(load(file, LAB))
     session = open_session(file, LAB)
     rough.smooth(session.site.name)
     if lab.exists(session.site.name):

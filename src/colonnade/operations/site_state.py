@@ -92,7 +92,7 @@ async def read_warnings(session: Session, state: SiteState) -> list[str]:
         *moved_workers(layout, state.actual),
         *await database_notes(layout, state.fleet, state.actual),
         *([change] if change else []),
-        *upgrade_warnings(layout.site, state.actual, inherited, is_lab=session.loaded.is_lab),
+        *upgrade_warnings(layout.site, state.actual, inherited),
         # Machines of a lab share this computer's memory.
         *(memory_warnings(layout) if not session.loaded.is_lab else ()),
     ]

@@ -8,11 +8,15 @@ from urllib.parse import urlsplit
 
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.model.app import App
+from colonnade.model.design import Note
 from colonnade.model.site import Site
 from colonnade.spec.lab_network import LabNetwork
 
 BUCKET_CA = "bucket-ca.pem"
-"""In the lab's state folder, once `lab up` has started the S3 server."""
+"""In the lab's state folder. It is empty until `lab up` has started the S3 server, and an older lab lacks it."""
+SSH_KEY = "id_ed25519"
+"""In the same folder, once the lab has had machines."""
+WITHOUT_BUCKET = Note("info", "this lab keeps its backups on its servers, until `colonnade lab up` gives it a bucket")
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,6 +31,8 @@ class LabBucket:
 def backups_in_lab(options: BackupOptions, network: LabNetwork, state: Path) -> BackupOptions:
     if not options.bucket or _is_users_own(options.host, network):
         return options
+    if _is_older_lab(state):
+        return BackupOptions(days=options.days)
     return options.model_copy(update={"endpoint": network.bucket, "uri_style": "path", "ca": _ca(state)})
 
 
@@ -51,6 +57,11 @@ def lab_buckets(site: Site, network: LabNetwork) -> list[LabBucket]:
     return buckets
 
 
+def _is_older_lab(state: Path) -> bool:
+    """Returns whether an earlier release has created the lab's machines, and no S3 server for them."""
+    return (state / SSH_KEY).exists() and not (state / BUCKET_CA).exists()
+
+
 def _is_users_own(host: str, network: LabNetwork) -> bool:
     """Returns whether the host is an address in the lab's network at which the user runs an S3 server."""
     prefix, _, last = host.rpartition(".")
@@ -68,4 +79,4 @@ def _bucket_name(url: str) -> str:
 
 def _ca(state: Path) -> str | None:
     path = state / BUCKET_CA
-    return path.read_text() if path.exists() else None
+    return (path.read_text() or None) if path.exists() else None

@@ -18,6 +18,15 @@ from tests.promises.releases import RELEASES, check_out, command_of
 
 BEFORE_0_4 = RELEASES[:3]
 BEFORE_0_5 = RELEASES[:4]
+# Their labs leave out the spec's bucket, and need none of its keys. 0.1.0 had no backups.
+IGNORING_BUCKETS = BEFORE_0_5[1:]
+BUCKET = """
+[backups]
+bucket = "trio-backups"
+endpoint = "s3.example.invalid"
+access_key = "S3_ID"
+secret_key = "S3_KEY"
+"""
 SECOND_APP = """
 [apps.uploads]
 path = "files"
@@ -53,6 +62,8 @@ def old_site(commit: str, folder: Path) -> Iterator[LabSite]:
     # The machines are this version's, so that all tests share one image. Its state files go to a copy of the site.
     twin = copied("trio", folder / "twin", examples=folder / "site")
     twin.spec.write_text(site.spec.read_text())
+    if commit in IGNORING_BUCKETS:
+        site.spec.write_text(site.spec.read_text() + BUCKET)
     twin.lab("down")
     try:
         lab.up(replace(spec_of(twin.session), state=site.state), print)

@@ -11,6 +11,7 @@ import pytest
 import yaml
 
 from colonnade.components import prometheus
+from colonnade.components.pgbackrest.api import CONFIG as PGBACKREST_CONFIG
 from tests.lab.backups.queries import ask
 from tests.lab.curl import asked
 from tests.lab.machines import on
@@ -66,6 +67,7 @@ def take_over(old: LabSite, commit: str) -> None:
     processes_and_jobs_go_on(site)
     defaults_stay(site, is_older=commit in BEFORE_0_4)
     assert scrape_intervals(site) == {"10s" if commit in BEFORE_0_5 else "20s"}
+    assert "-s3-" not in on(site, "a", f"cat {PGBACKREST_CONFIG}")
     assert set(before.seen.acknowledged) <= keys(site)
     assert visit(site, session) == 3
     # A name and its value.

@@ -20,12 +20,9 @@ TAKEOVER = (
     "`take-over --lost --yes` will stop if the bucket does not answer, because it may hold commits. "
     "To give them up, a script needs --without-bucket"
 )
-LAB = "the lab now has buckets of its own: run `colonnade lab up` instead of this apply"
 
 
-def upgrade_warnings(
-    site: Site, actual: Mapping[str, Actual], inherited: Sequence[str], *, is_lab: bool
-) -> Iterator[str]:
+def upgrade_warnings(site: Site, actual: Mapping[str, Actual], inherited: Sequence[str]) -> Iterator[str]:
     """`site` is that of a layout. `inherited` are the secrets whose commands an environment has from production."""
     oldest = min((_release(server) for server in actual.values() if server.manifest["units"]), default=None)
     if oldest is None:
@@ -35,8 +32,8 @@ def upgrade_warnings(
         yield from (_kept_defaults(app, lines) for app in site.apps if (lines := list(_lines_to_keep(app))))
     if oldest < (0, 4):
         yield from _since_0_4(site, inherited)
-    if oldest < (0, 5):
-        yield from _since_0_5(site, is_lab=is_lab)
+    if oldest < (0, 5) and site.partner:
+        yield TAKEOVER
 
 
 def _release(server: Actual) -> tuple[int, ...]:
@@ -70,11 +67,3 @@ def _since_0_4(site: Site, inherited: Sequence[str]) -> Iterator[str]:
         yield f"on {', '.join(shared)}, an app's X-Accel-Redirect to a path of another app will give 403"
     if inherited:
         yield f"`secrets pull` will need --yes here: {', '.join(inherited)} would come from production's commands"
-
-
-def _since_0_5(site: Site, *, is_lab: bool) -> Iterator[str]:
-    if site.partner:
-        yield TAKEOVER
-    # `lab up` gives the bucket its CA.
-    if is_lab and site.option(BackupOptions).bucket and not site.option(BackupOptions).ca:
-        yield LAB
