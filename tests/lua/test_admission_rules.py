@@ -12,12 +12,13 @@ SIMULATION = """
 math.randomseed(1)
 local STEP, time, running, results = 0.01, 0, {}, {}
 local function result(page)
-    results[page] = results[page] or { answered = 0, refused = 0, longest = 0 }
+    results[page] = results[page] or { answered = 0, refused = 0, longest = 0, quick = 0 }
     return results[page]
 end
 local function finish(request, outcome)
     local counts = result(request.page)
     counts[outcome], counts.longest = counts[outcome] + 1, math.max(counts.longest, time - request.sent)
+    if outcome == "answered" and time - request.sent < 0.5 then counts.quick = counts.quick + 1 end
 end
 local function wake(request)
     if request.state == "admitted" then table.insert(running, request) end
@@ -73,6 +74,11 @@ def test_an_overload_is_answered_at_the_full_rate_and_leaves_nothing_behind(simu
     answered, refused, longest, _, refused_later, longest_later = simulate(overload + afterwards)
     assert (answered, refused_later) == (2000, 0)
     assert refused > 3500 and longest < 1.5 and longest_later < 0.2
+
+
+def test_the_answers_of_an_overload_have_hardly_waited(simulate):
+    (quick,) = simulate("serve(5, {{'/', 300}}) results = {} serve(20, {{'/', 300}}) print(result('/').quick)")
+    assert quick == 2000
 
 
 @pytest.mark.parametrize("seconds", [1, 3, 5, 12, 26])
