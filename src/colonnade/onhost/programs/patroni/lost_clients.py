@@ -1,6 +1,6 @@
 """Ends the sessions of a lost server, so that their locks end. Runs on each database server.
 
-TCP's keepalives do that only for a quiet connection. With an answer on its way, the kernel tries for 100 s or more.
+TCP's keepalives do that only for a quiet connection. With unacknowledged data, the kernel tries for 100 s or more.
 `tcp_user_timeout` would also end a healthy client that does not read, so this program asks the client's server.
 """
 

@@ -50,15 +50,25 @@ local function first_waiting(lane)
     return lane[lane.first]
 end
 
+local function last_waiting(lane)
+    while lane[lane.last] and lane[lane.last].state ~= "waiting" do
+        lane[lane.last] = nil
+        lane.last = lane.last - 1
+    end
+    return lane[lane.last]
+end
+
 function Queue:end_wait(request, state)
     request.state, self.length = state, self.length - 1
     self.wake(request)
 end
 
 function Queue:admit_waiting(now)
+    -- In an overload the oldest request has always waited to the limit, so every answer would be late.
+    local next_of = now < self.overloaded_until and last_waiting or first_waiting
     local position = 1
     while self.slots.free > 0 and self.turns[position] do
-        local request = first_waiting(self.turns[position])
+        local request = next_of(self.turns[position])
         if request and self.slots:has_room_for(request) then
             self.slots:take(request, now)
             self:end_wait(request, "admitted")
