@@ -106,3 +106,17 @@ def test_celery_gets_what_its_transport_for_valkey_imports(folder, write, cache,
     write("requirements.txt", lines)
     app = App("web", folder, command="true")
     assert Site(app, find(folder, cache, "3.13"), DEBIAN_13, cache).added == added
+
+
+@pytest.mark.parametrize(
+    ("lines", "broker", "added"),
+    [
+        ("celery", "${REDIS_URL}", ("redis", "packaging")),
+        ("celery\nredis==5\npackaging", "${REDIS_URL}", ()),
+        ("celery", "amqp://queue.example.com", ()),
+    ],
+)
+def test_celery_gets_a_client_if_the_spec_makes_valkey_its_broker(folder, write, cache, lines, broker, added):
+    write("requirements.txt", lines)
+    app = App("web", folder, command="true", env=(("CELERY_BROKER_URL", broker),))
+    assert Site(app, find(folder, cache, "3.13"), DEBIAN_13, cache).added == added

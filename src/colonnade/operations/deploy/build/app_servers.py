@@ -26,12 +26,15 @@ def missing_driver(app: App, present: frozenset[str]) -> tuple[str, ...]:
     return (DRIVER,) if (app.path / SITE_SETTINGS).is_file() and not present & DRIVERS else ()
 
 
-def missing_for_celery(present: frozenset[str]) -> tuple[str, ...]:
-    """Returns what Celery's transport for Valkey imports, if the requirements name `redis` instead of `celery[redis]`.
+def missing_for_celery(app: App, present: frozenset[str]) -> tuple[str, ...]:
+    """Returns what Celery's transport for Valkey imports, if the app uses Valkey and the requirements lack it.
 
-    Since kombu 5.7 only that extra requires `packaging`.
+    A project that comes from RabbitMQ has no `redis`. Since kombu 5.7 only `celery[redis]` requires `packaging`.
     """
-    return ("packaging",) if {"celery", "redis"} <= present and "packaging" not in present else ()
+    is_broker = any("BROKER" in name and "${REDIS_URL}" in value for name, value in app.env)
+    if "celery" not in present or not (is_broker or "redis" in present):
+        return ()
+    return tuple(name for name in ("redis", "packaging") if name not in present)
 
 
 def missing_server(app: App, present: frozenset[str]) -> tuple[str, ...]:

@@ -50,7 +50,8 @@ class Site:
     def added(self) -> tuple[str, ...]:
         """What the site adds unless the requirements have it: the app server, and the drivers for its services."""
         names = self.requirements.names
-        return (*missing_server(self.app, names), *missing_driver(self.app, names), *missing_for_celery(names))
+        drivers = (*missing_driver(self.app, names), *missing_for_celery(self.app, names))
+        return (*missing_server(self.app, names), *drivers)
 
     def choose(self, log: Callable[[str], None]) -> Choice:
         """Decides what is installed, and how. Raises UserError if a requirement does not exist or needs a compiler."""
