@@ -165,3 +165,11 @@ def test_a_variable_is_not_its_own_switch(tmp_path: Path) -> None:
 
 def test_a_volume_called_mod_may_have_data(tmp_path: Path) -> None:
     assert initialised(tmp_path, compose({"volumes": ["kept:/srv/mod"]})).risks.get("/srv/mod") == "data loss"
+
+
+@pytest.mark.parametrize(
+    ("default", "value"), [("http://localhost:8000", "https://${DOMAIN}"), ("localhost:8000", "${DOMAIN}")]
+)
+def test_a_domain_is_a_url_if_its_default_is_a_url(tmp_path: Path, default: str, value: str) -> None:
+    files = flask("flask", f"{FLASK}os.getenv('APP_DOMAIN', '{default}')")
+    assert initialised(tmp_path, files).app["env"]["APP_DOMAIN"] == value

@@ -77,7 +77,9 @@ def by_name(name: str, value: str | None, prefixes: Collection[str]) -> str | No
             )
     for pattern, reference in BY_OWN_NAME:
         if (match := re.fullmatch(rf"(\w+_)??(?:{pattern})", name)) and (match[1] or "") in prefixes:
-            return None if _is_foreign_url(value or "") else _shaped(reference, value)
+            is_url = reference == "${DOMAIN}" and re.match(r"https?://", value or "")
+            form = "https://${DOMAIN}" if is_url else reference
+            return None if _is_foreign_url(value or "") else _shaped(form, value)
     return None
 
 
