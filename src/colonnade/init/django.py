@@ -21,7 +21,7 @@ from colonnade.init.settings_modules import (
     settings_module,
     source_folder,
 )
-from colonnade.init.sources import DEVELOPERS, Module, argument, name_of, named_from, text_of, texts_in
+from colonnade.init.sources import DEVELOPERS, Module, argument, name_of, named_from, text_of
 from colonnade.init.workers import installed_apps
 from colonnade.operations.deploy.build.app_servers import SITE_SETTINGS
 
@@ -117,7 +117,7 @@ def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, .
     values, texts = own.values, own.texts
     if own.is_spatial:
         add_extension(app, "postgis", app.framework)
-    url = None if _stores_elsewhere(values) else add_media(app, own, modules)
+    url = None if own.always_uses_bucket else add_media(app, own, modules)
     # Wagtail's own view checks who may have a document, unless the settings send visitors to the file.
     sends_to_file = own.default("WAGTAILDOCS_SERVE_METHOD") in ("direct", "redirect")
     if app.uploads_url and "wagtail.documents" in texts and not sends_to_file:
@@ -125,9 +125,7 @@ def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, .
         app.account.declare("setting", "documents", settings).use("access.documents")
     collected = collected_folder(app, own)
     static = collected or "staticfiles"
-    text = site_settings(settings, own, static, app.uploads, url)
-    if own.static_url != STATIC_URL:
-        app.put(app.account.declare("setting", "STATIC_URL", own.source("STATIC_URL")), "static_url", own.static_url)
+    text = site_settings(settings, own, static, app.uploads, None if own.may_use_bucket else url)
     if "django.contrib.sites" in texts:
         app.remarks.append("django.contrib.sites begins with example.com in its links: set the domain in the admin")
     if "node_modules" in texts:
@@ -137,7 +135,13 @@ def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, .
     app.files[PurePosixPath(app.path) / SITE_SETTINGS] = text
     names = ("DOMAIN", "DOMAINS", *DATABASE, *(CACHE if own.has_redis_cache else ()))
     app.env |= {SETTINGS: SITE_SETTINGS.removesuffix(".py"), **{name: f"${{{name}}}" for name in names}}
-    app.keys |= {"static": static, "migrate": f"{manage} migrate --noinput"}
+    app.keys["migrate"] = f"{manage} migrate --noinput"
+    if own.lacks_collectstatic and not collected:
+        app.remarks.append("django.contrib.staticfiles is not installed, so nginx serves no static files")
+        return
+    app.keys["static"] = static
+    if own.static_url != STATIC_URL:
+        app.put(app.account.declare("setting", "STATIC_URL", own.source("STATIC_URL")), "static_url", own.static_url)
     if collected:
         app.account.declare("setting", "STATIC_ROOT", own.source("STATIC_ROOT")).use("static")
         app.remarks.append(f"{collected} has the collected static files, so a deploy does not run collectstatic")
@@ -146,12 +150,6 @@ def _serve(app: FoundApp, settings: str, own: Settings, modules: tuple[Module, .
     if "COMPRESS_OFFLINE" in values and own.default("COMPRESS_OFFLINE") != "False":
         app.keys["collect"] += f" && {manage} compress --force"
         app.account.declare("build step", "COMPRESS_OFFLINE", own.source("COMPRESS_OFFLINE")).use("collect")
-
-
-def _stores_elsewhere(values: dict[str, ast.expr]) -> bool:
-    """Return whether django-storages keeps the files in an object store."""
-    settings = (values[name] for name in ("STORAGES", "DEFAULT_FILE_STORAGE") if name in values)
-    return any(text.startswith("storages.") for value in settings for text in texts_in(value))
 
 
 def _routes(modules: tuple[Module, ...], chain: tuple[Module, ...]) -> tuple[list[str], str | None]:

@@ -56,6 +56,38 @@ class Settings:
         return "STATICFILES_STORAGE", self.default("STATICFILES_STORAGE") or ""
 
     @property
+    def lacks_collectstatic(self) -> bool:
+        """Return whether the project lists Django's apps without the app for static files."""
+        has_app = any("staticfiles" in text.lower() for text in self.texts)
+        return "django.contrib.contenttypes" in self.texts and not has_app
+
+    @property
+    def may_use_bucket(self) -> bool:
+        """Return whether django-storages can keep the uploads in an object store."""
+        return bool(self._bucket_settings())
+
+    @property
+    def always_uses_bucket(self) -> bool:
+        """Return whether the uploads go to an object store without a condition."""
+        for name in self._bucket_settings():
+            value = self.values[name]
+            is_at_top = any(getattr(statement, "value", None) is value for statement in self.module_of(name).tree.body)
+            if is_at_top and not any(isinstance(node, ast.IfExp) for node in ast.walk(self._uploads_storage(name))):
+                return True
+        return False
+
+    def _bucket_settings(self) -> list[str]:
+        names = []
+        for name in ("STORAGES", "DEFAULT_FILE_STORAGE"):
+            texts = texts_in(self._uploads_storage(name)) if name in self.values else ()
+            if any(text.startswith("storages.") for text in texts):
+                names.append(name)
+        return names
+
+    def _uploads_storage(self, name: str) -> ast.expr:
+        return self.table(name).get("default", self.values[name])
+
+    @property
     def key_variable(self) -> str | None:
         """Return the variable that the project reads its SECRET_KEY from, if that variable has another name."""
         texts = texts_in(self.values["SECRET_KEY"]) if "SECRET_KEY" in self.values else ()
