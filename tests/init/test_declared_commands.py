@@ -139,3 +139,30 @@ def test_the_further_databases_of_rails_become_schemas(tmp_path):
     assert result.app["env"]["QUEUE_DATABASE_URL"] == "${DATABASE_URL}?schema_search_path=queue"
     assert result.app["env"]["PRIMARY_REPLICA_DATABASE_URL"] == "${DATABASE_REPLICA_URL}"
     assert "queue" in initialised(tmp_path / "sql", files | {"db/structure.sql": "SET a = 1;"}).risks
+
+
+@pytest.mark.parametrize(
+    ("line", "risks"),
+    [
+        ("flask db upgrade & flask warm", {"release": "mismatch"}),
+        ("flask db upgrade & flask warm; wait $!", {}),
+        ("flask db upgrade 2>&1 && flask warm 'a & b'", {}),
+    ],
+)
+def test_a_release_step_that_nothing_waits_for_blocks_the_spec(tmp_path, line, risks):
+    assert initialised(tmp_path, SHOP | {"Procfile": f"web: gunicorn app:app\nrelease: {line}"}).risks == risks
+
+
+@pytest.mark.parametrize("end", ["", " &"])
+def test_a_yes_runs_the_release_steps_in_turn(tmp_path, end):
+    write(tmp_path, SHOP | {"Procfile": f"web: gunicorn app:app\nrelease: flask db upgrade & flask warm{end}"})
+    app = recognise(tmp_path)
+    (entry,) = app.account.questions
+    entry.answer(yes=True)
+    assert app.keys["migrate"] == "flask db upgrade && flask warm"
+
+
+def test_the_step_for_a_new_heroku_app_is_named(tmp_path):
+    result = initialised(tmp_path, SHOP | {"app.json": '{"scripts": {"postdeploy": "flask fill"}}'})
+    assert "migrate" not in result.app
+    assert any("`flask fill`" in note and "first deploy" in note for note in result.notes)

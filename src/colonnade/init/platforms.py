@@ -56,6 +56,8 @@ def read_app_json(app: FoundApp, root: Path, source: str) -> None:
             add_process(app, name, command, source)
         else:
             app.account.declare("process", name, source).leave_out(f"Heroku does not run `{command}` at a deploy")
+            if name == "postdeploy":
+                app.remarks.append(f"if an empty database needs `{command}`, add it to migrate for the first deploy")
     app.account.declare_keys(document, source, NO_EFFECT)
 
 

@@ -11,6 +11,7 @@ from colonnade.init.account import Entry
 from colonnade.init.found_app import FoundApp
 from colonnade.init.process_options import NOTHING, Declared, add_options
 from colonnade.init.schedulers import BEAT, is_one_pass, is_scheduler
+from colonnade.init.shell_steps import in_foreground
 from colonnade.init.start_scripts import command_behind
 
 DESTRUCTIVE = re.compile(
@@ -81,6 +82,8 @@ def add_process(
         or (key == "migrate" and DESTRUCTIVE.search(_with_scripts(app, command).lower()))
     ):
         entry.ask(questions.destructive_command(key, command), use)
+    elif key == "migrate" and (in_turn := in_foreground(command)) != command:
+        entry.ask(questions.background_step(in_turn), lambda: _put(app, entry, key, in_turn))
     elif runs == "unknown" and key.startswith("processes."):
         entry.ask(not_started(key, command))
     else:

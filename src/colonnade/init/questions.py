@@ -157,6 +157,11 @@ def steps_once(steps: str, migrate: str) -> Question:
     return _for_key(Risk.MISMATCH, text, "migrate", migrate)
 
 
+def background_step(migrate: str) -> Question:
+    text = "a step of {name} ends with `&`, so it may be stopped halfway. Run the steps in turn? Then set"
+    return _for_key(Risk.MISMATCH, text, "migrate", migrate)
+
+
 def steps_not_run(steps: str) -> Question:
     text = f"the site lacks the {{name}}: {_short(steps)}. Can the app do without? If not, use env, processes or"
     return _for_key(Risk.MISMATCH, text, "migrate", "COMMAND")

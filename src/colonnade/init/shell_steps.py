@@ -71,6 +71,16 @@ def _split(text: str) -> Iterator[tuple[str, str]]:
             part += token[0]
 
 
+def in_foreground(command: str) -> str:
+    """Returns the command with `&&` in place of each `&`, unless it waits for its background steps itself."""
+    parts = list(_split(command))
+    has_background = any(separator == "&" for _, separator in parts)
+    if not has_background or any(words_of(part)[:1] == ["wait"] for part, _ in parts):
+        return command
+    in_turn = TOKEN.sub(lambda token: "&&" if token["end"] == "&" else token[0], command)
+    return in_turn.rstrip("& ")
+
+
 def _without(beginning: re.Pattern[str], text: str) -> str:
     match = beginning.match(text)
     return text[match.end() :] if match else text
