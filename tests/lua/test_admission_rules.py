@@ -81,6 +81,21 @@ def test_the_answers_of_an_overload_have_hardly_waited(simulate):
     assert quick == 2000
 
 
+@pytest.mark.parametrize("are_answered", ["true", "false"])
+def test_a_queue_that_shrinks_only_because_visitors_leave_is_an_overload(simulate, are_answered):
+    script = f"""
+    for _ = 1, 600 do send('/') end
+    serve(2.5, {{{{'/', 150}}}})
+    for _ = 1, 200 do
+        local request = table.remove(running)
+        request.is_between_passes, request.is_answered = not {are_answered}, {are_answered}
+        queue:leave(request, time)
+    end
+    serve(2, {{{{'/', 150}}}}) report('/')
+    """
+    assert bool(simulate(script)[1]) == (are_answered == "false")
+
+
 @pytest.mark.parametrize("seconds", [1, 3, 5, 12, 26])
 @pytest.mark.parametrize("stalled", [".", "write"])
 def test_no_request_is_refused_for_a_failover(simulate, seconds, stalled):
