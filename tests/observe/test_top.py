@@ -8,7 +8,8 @@ from types import SimpleNamespace
 
 from colonnade.cli.output.top import as_lines, fitted
 from colonnade.errors import UserError
-from colonnade.observe.top import ClientSums, PathSums, Top, costliest_clients, merged_paths
+from colonnade.observe.connections import Connection
+from colonnade.observe.top import ClientSums, LockWait, PathSums, Top, costliest_clients, merged_paths
 from colonnade.onhost.programs.statements.statements import HOUR, WEEK, costliest, obsolete
 from colonnade.onhost.steps.sum_paths import MOST_PATHS, parse_lines, sum_up
 from colonnade.operations import top as operation
@@ -46,6 +47,12 @@ def test_a_scanner_fills_no_memory():
 def test_a_path_steers_no_terminal():
     top = Top(0, (PathSums("GET /\x1b[2J\n", 1, 0, 1, 1),), (), (), (), {}, ())
     assert any(text.endswith(r"GET /\x1b[2J\x0a") for text in as_lines(example("trio"), top))
+
+
+def test_the_waits_for_locks_that_are_not_listed_are_counted():
+    wait = LockWait("a", "web", 8, 30, "UPDATE", 7, "idle in transaction", "UPDATE")
+    waiting = [Connection("a", False, "web", pid, "web", 50, "", "active", 30, "UPDATE", (7,)) for pid in range(8, 50)]
+    assert "  and 41 more" in as_lines(example("trio"), Top(0, (), (), (), (wait,), {}, (), connections=waiting))
 
 
 def test_a_query_counts_with_what_it_has_cost_since_then():

@@ -83,8 +83,8 @@ def test_a_pause_between_random_visitors_is_seldom_taken_for_a_recovery(rate):
 
 
 def test_past_errors_are_still_reported():
-    recent = visitors(GOOD + requests(503, 100, 90)).recent
-    assert str(recent) == "10 of 300 requests failed in the last 5 min (3.33 %)"
+    recent = visitors(GOOD + requests(503, 100, 90))
+    assert str(recent) == "10 of 300 requests failed in the last 5 min (3.33 %), none in the last 91 s"
 
 
 def test_the_head_of_a_queue_for_a_lock_is_the_cause_of_full_connections():

@@ -60,6 +60,13 @@ class Visitors:
     recent: Tally
     failing: Tally | None
     """The latest failures, if they are many and have not stopped."""
+    calm_seconds: int | None = None
+    """Since the last failure, if there was any."""
+
+    def __str__(self) -> str:
+        if self.failing or self.calm_seconds is None or self.calm_seconds < SHORTEST:
+            return str(self.recent)
+        return f"{self.recent}, none in the last {self.calm_seconds} s"
 
 
 def judge_visitors(app: str, answers: Collection[Results]) -> Visitors:
@@ -70,7 +77,8 @@ def judge_visitors(app: str, answers: Collection[Results]) -> Visitors:
         for name, age, result, path, requests in answer["counts"]:
             if name == app and age < seconds:
                 counts.append(Count(age, result, path, requests))
-    return Visitors(_tally(counts, (ERROR, ABANDONED), seconds), _failing(counts))
+    calm_seconds = min((count.age for count in counts if count.result != ANSWERED), default=None)
+    return Visitors(_tally(counts, (ERROR, ABANDONED), seconds), _failing(counts), calm_seconds)
 
 
 def _failing(counts: Sequence[Count]) -> Tally | None:

@@ -18,7 +18,7 @@ MOST_ALERTS = 8
 
 def report_lines(site: Site, report: StatusReport) -> Iterator[str]:
     for app, visitors in report.visitors.items():
-        yield f"  visitors of {app}: {visitors.recent}"
+        yield f"  visitors of {app}: {visitors}"
     if not report.visitors and not report.status.stands_by_for:
         yield "  visitors: unknown, because no web server has answered"
     if report.alerts is None and site.with_role(Role.MONITOR):

@@ -122,9 +122,13 @@ def _locks(top: Top, rows: int | None) -> Iterator[str]:
     yield "waiting for a lock now" if top.locks else "no query waits for a lock now"
     # Each query in a queue for one row waits for all queries before it.
     waits = {(wait.server, wait.pid): wait for wait in top.locks}
-    for wait in list(waits.values())[:rows]:
+    shown = list(waits.values())[:rows]
+    for wait in shown:
         yield f"  {wait.pid} on {wait.server}, for {wait.seconds:.0f} s: {_one_line(wait.query)}"
         yield f"    behind {wait.holder_pid}, {wait.holder_state}: {_one_line(wait.holder_query)}"
+    others = sum(bool(connection.waits_for) for connection in top.connections) - len(shown)
+    if shown and others > 0:
+        yield f"  and {others} more"
 
 
 def _paths(title: str, paths: Iterable[PathSums]) -> Iterator[str]:

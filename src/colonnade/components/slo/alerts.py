@@ -61,7 +61,7 @@ def _answered(options: SloOptions) -> Objective:
         promised=options.availability,
         subject="requests",
         broken=f"were answered 5xx; the objective is {options.availability} availability.",
-        spent=" At this rate a month's error budget is used up in {days}.",
+        spent=" At this rate a month's error budget lasts {days} at most.",
     )
 
 

@@ -423,7 +423,7 @@ groups:
     annotations:
       summary: visitors get errors
       description: '{{ $value | humanizePercentage }} of the requests of 1h were answered 5xx; the objective is 99.9% availability.
-        At this rate a month''s error budget is used up in 2 days.'
+        At this rate a month''s error budget lasts 2 days at most.'
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
       steps: 'Look at:
 
@@ -439,7 +439,9 @@ groups:
 
         - If only one server returns errors: `colonnade drain SERVER`.
 
-        - If all servers return errors, follow the other alerts that fire.'
+        - Otherwise run the command that `status` names, and see the manual''s page "The site is down or slow".
+
+        - If no request fails any more, wait. The alert ends within a twelfth of its `window`.'
   - alert: ErrorBudgetBurns
     expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[6h])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[6h])))
       > 0.006 and (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[30m])) /
@@ -453,7 +455,7 @@ groups:
     annotations:
       summary: visitors get errors
       description: '{{ $value | humanizePercentage }} of the requests of 6h were answered 5xx; the objective is 99.9% availability.
-        At this rate a month''s error budget is used up in 5 days.'
+        At this rate a month''s error budget lasts 5 days at most.'
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
       steps: 'Look at:
 
@@ -469,7 +471,9 @@ groups:
 
         - If only one server returns errors: `colonnade drain SERVER`.
 
-        - If all servers return errors, follow the other alerts that fire.'
+        - Otherwise run the command that `status` names, and see the manual''s page "The site is down or slow".
+
+        - If no request fails any more, wait. The alert ends within a twelfth of its `window`.'
   - alert: LatencyBudgetBurns
     expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[1h])) / sum(rate(colonnade_request_duration_seconds_count[1h])))
       > 0.144 and (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[5m])) / sum(rate(colonnade_request_duration_seconds_count[5m])))
@@ -487,7 +491,8 @@ groups:
       runbook_url: docs/runbooks/LatencyBudgetBurns.md
       steps: 'Look at:
 
-        - Which pages and queries are slow? `colonnade top --since 1h`
+        - Which pages and queries are slow? Does a query wait for a lock, or a crawler take the time? `colonnade top --since
+        1h`
 
         - Does QueriesWait, ProcessorBusy or ReplicationLag fire?
 
@@ -495,7 +500,9 @@ groups:
 
         - If the slow responses started with a deploy: `colonnade rollback`.
 
-        - If the site has more traffic than before, add app servers.'
+        - If the site has more traffic than before, add app servers.
+
+        - For other causes, see the manual''s page "The site is down or slow".'
   - alert: LatencyBudgetBurns
     expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[6h])) / sum(rate(colonnade_request_duration_seconds_count[6h])))
       > 0.06 and (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[30m])) / sum(rate(colonnade_request_duration_seconds_count[30m])))
@@ -513,7 +520,8 @@ groups:
       runbook_url: docs/runbooks/LatencyBudgetBurns.md
       steps: 'Look at:
 
-        - Which pages and queries are slow? `colonnade top --since 1h`
+        - Which pages and queries are slow? Does a query wait for a lock, or a crawler take the time? `colonnade top --since
+        1h`
 
         - Does QueriesWait, ProcessorBusy or ReplicationLag fire?
 
@@ -521,7 +529,9 @@ groups:
 
         - If the slow responses started with a deploy: `colonnade rollback`.
 
-        - If the site has more traffic than before, add app servers.'
+        - If the site has more traffic than before, add app servers.
+
+        - For other causes, see the manual''s page "The site is down or slow".'
 - name: monitor
   interval: 20s
   rules:
@@ -1629,7 +1639,7 @@ groups:
     annotations:
       summary: visitors get errors
       description: '{{ $value | humanizePercentage }} of the requests of 1d were answered 5xx; the objective is 99.9% availability.
-        At this rate a month''s error budget is used up in 10 days.'
+        At this rate a month''s error budget lasts 10 days at most.'
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
       steps: 'Look at:
 
@@ -1645,7 +1655,9 @@ groups:
 
         - If only one server returns errors: `colonnade drain SERVER`.
 
-        - If all servers return errors, follow the other alerts that fire.'
+        - Otherwise run the command that `status` names, and see the manual''s page "The site is down or slow".
+
+        - If no request fails any more, wait. The alert ends within a twelfth of its `window`.'
   - alert: ErrorBudgetBurns
     expr: (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[3d])) / sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https"}[3d])))
       > 0.001 and (sum(rate(haproxy_frontend_http_responses_total{job="haproxy/metrics",proxy="https",code="5xx"}[6h])) /
@@ -1659,7 +1671,7 @@ groups:
     annotations:
       summary: visitors get errors
       description: '{{ $value | humanizePercentage }} of the requests of 3d were answered 5xx; the objective is 99.9% availability.
-        At this rate a month''s error budget is used up in 30 days.'
+        At this rate a month''s error budget lasts 30 days at most.'
       runbook_url: docs/runbooks/ErrorBudgetBurns.md
       steps: 'Look at:
 
@@ -1675,7 +1687,9 @@ groups:
 
         - If only one server returns errors: `colonnade drain SERVER`.
 
-        - If all servers return errors, follow the other alerts that fire.'
+        - Otherwise run the command that `status` names, and see the manual''s page "The site is down or slow".
+
+        - If no request fails any more, wait. The alert ends within a twelfth of its `window`.'
   - alert: LatencyBudgetBurns
     expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[1d])) / sum(rate(colonnade_request_duration_seconds_count[1d])))
       > 0.03 and (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[2h])) / sum(rate(colonnade_request_duration_seconds_count[2h])))
@@ -1693,7 +1707,8 @@ groups:
       runbook_url: docs/runbooks/LatencyBudgetBurns.md
       steps: 'Look at:
 
-        - Which pages and queries are slow? `colonnade top --since 1h`
+        - Which pages and queries are slow? Does a query wait for a lock, or a crawler take the time? `colonnade top --since
+        1h`
 
         - Does QueriesWait, ProcessorBusy or ReplicationLag fire?
 
@@ -1701,7 +1716,9 @@ groups:
 
         - If the slow responses started with a deploy: `colonnade rollback`.
 
-        - If the site has more traffic than before, add app servers.'
+        - If the site has more traffic than before, add app servers.
+
+        - For other causes, see the manual''s page "The site is down or slow".'
   - alert: LatencyBudgetBurns
     expr: (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[3d])) / sum(rate(colonnade_request_duration_seconds_count[3d])))
       > 0.01 and (1 - sum(rate(colonnade_request_duration_seconds_bucket{le="1"}[6h])) / sum(rate(colonnade_request_duration_seconds_count[6h])))
@@ -1719,7 +1736,8 @@ groups:
       runbook_url: docs/runbooks/LatencyBudgetBurns.md
       steps: 'Look at:
 
-        - Which pages and queries are slow? `colonnade top --since 1h`
+        - Which pages and queries are slow? Does a query wait for a lock, or a crawler take the time? `colonnade top --since
+        1h`
 
         - Does QueriesWait, ProcessorBusy or ReplicationLag fire?
 
@@ -1727,7 +1745,9 @@ groups:
 
         - If the slow responses started with a deploy: `colonnade rollback`.
 
-        - If the site has more traffic than before, add app servers.'
+        - If the site has more traffic than before, add app servers.
+
+        - For other causes, see the manual''s page "The site is down or slow".'
   - alert: CertificateEnds
     expr: colonnade_certificate_end_timestamp_seconds - time() < 7776000
     for: 4m

@@ -81,6 +81,11 @@ end
 
 -- The request needs its slot or its place in the queue no longer.
 function Queue:leave(request, now)
+    -- A queue that shrinks because visitors give up does not recover.
+    local has_given_up = request.state == "waiting" or (request.state == "admitted" and request.is_between_passes)
+    if has_given_up and self.late_length then
+        self.late_length = self.late_length - 1
+    end
     if request.state == "waiting" then
         self:end_wait(request, "refused")
     end
