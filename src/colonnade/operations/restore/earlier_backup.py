@@ -22,7 +22,8 @@ async def earlier_backup_hint(remote: Remote, goal: Goal | None, failed: Recover
     except UserError:
         return ""
     loss = "loses nothing more"
-    if not goal and earlier.last_segment != failed.last_segment:
+    # The archive may have grown since the failed backup was chosen.
+    if not goal and earlier.last_segment < failed.last_segment:
         loss = f"loses what was committed after {describe_moment(earlier.archived)}"
     return f"if the backup is damaged, add --skip-backup {failed.label}: the backup {earlier.label} {loss}"
 
