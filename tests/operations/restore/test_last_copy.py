@@ -68,6 +68,8 @@ def test_a_standby_takes_the_backup_before_or_keeps_its_follower_and_archives_af
     server.run(f"cp -a {OWN} /tmp/own")
     restore(server, None)
     server.start()
+    # As Patroni leaves it on a promoted replica.
+    server.run(f"echo \"recovery_target_lsn = ''\" >>{DATA}/postgresql.conf")
     server.back_up()
     server.back_up()
     server.write(1)

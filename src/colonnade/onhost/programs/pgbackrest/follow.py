@@ -117,6 +117,8 @@ def restore_backup(data: OwnData, label: str) -> None:
     # After a takeover they would make a replica read this site's own archive, and Patroni take the partner's settings.
     call(*AS_POSTGRES, "sed", "-i", r"/^restore_command\|^recovery_target/d", f"{data.folder}/postgresql.auto.conf")
     remove(f"{data.folder}/patroni.dynamic.json")
+    # Patroni leaves empty targets on a promoted replica, and PostgreSQL then refuses the target below.
+    call(*AS_POSTGRES, "sed", "-i", "/^recovery_target/d", f"{data.folder}/postgresql.conf")
     # A follower would wait for ever for WAL that it cannot use.
     data.recover(recovery_target="immediate", recovery_target_action="shutdown", recovery_target_timeline="current")
     if data.state() != "shut down in recovery":
