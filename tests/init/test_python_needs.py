@@ -61,3 +61,10 @@ def test_a_comment_creates_no_extension(tmp_path: Path) -> None:
 def test_an_extension_that_debian_lacks_is_named(tmp_path: Path) -> None:
     result = initialised(tmp_path, django() | {"wiki/migrations/a.py": "run('create extension zombodb')"})
     assert "Debian has no package of the extension zombodb (wiki/migrations/a.py)" in result.notes
+
+
+def test_a_written_dockerfile_makes_no_key_an_open_question(tmp_path: Path) -> None:
+    result = initialised(tmp_path, {**django(), "requirements.txt": "django\npython-ldap\n"})
+    assert result.app["dockerfile"] == "Dockerfile"
+    assert 'DJANGO_SETTINGS_MODULE = "colonnade_settings"  # from the source' in result.text
+    assert "see the open questions" not in result.text

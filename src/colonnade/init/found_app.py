@@ -81,6 +81,11 @@ class FoundApp:
         return commands | {f"jobs.{name}": command for name, command in self.jobs.items()}
 
     @property
+    def has_written_dockerfile(self) -> bool:
+        """Returns whether the Dockerfile is one that init writes."""
+        return PurePosixPath(str(self.image.get("dockerfile", ""))) in self.files
+
+    @property
     def start_key(self) -> str:
         """Returns the key that starts a Python app."""
         return next(key for key in ("wsgi", "asgi", "command") if key in self.keys)

@@ -128,9 +128,10 @@ def _origin(app: FoundApp, sources: Mapping[str, Iterable[str]], open_names: set
         return printable(f"# from {', '.join(dict.fromkeys(sources[key]))}{doubt}")
     if key in DEFAULTS:
         return DEFAULTS[key]
-    return (
-        "# see the open questions" if app.image or {key, key.removeprefix("env.")} & open_names else "# from the source"
-    )
+    is_asked = bool({key, key.removeprefix("env.")} & open_names)
+    # With the project's own image, init guesses no key from the source.
+    has_own_image = bool(app.image) and not app.has_written_dockerfile
+    return "# see the open questions" if is_asked or has_own_image else "# from the source"
 
 
 def _closing_comments(app: FoundApp, notes: Sequence[str]) -> Iterator[str]:

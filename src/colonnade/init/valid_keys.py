@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from pathlib import Path, PurePosixPath
+from pathlib import Path
 from typing import Any
 
 from pydantic import ValidationError
@@ -40,7 +40,7 @@ def _first_problem(app: FoundApp, folder: Path) -> tuple[Keys, str] | None:
         return detail["loc"], f"expected {rule}" if rule else detail["msg"]
     problems = apps.problems({"web": table}, folder, "example.com")
     # A Dockerfile that init writes is not there yet.
-    skipped = [(), ("dockerfile",)] if PurePosixPath(table.dockerfile or "") in app.files else [()]
+    skipped = [(), ("dockerfile",)] if app.has_written_dockerfile else [()]
     return next(((problem.keys[2:], problem.text) for problem in problems if problem.keys[2:] not in skipped), None)
 
 
