@@ -141,6 +141,15 @@ def test_the_further_databases_of_rails_become_schemas(tmp_path):
     assert "queue" in initialised(tmp_path / "sql", files | {"db/structure.sql": "SET a = 1;"}).risks
 
 
+def test_solid_queue_runs_as_a_process_and_not_in_each_worker_too(tmp_path):
+    kamal = "service: shop\nservers: {web: [192.0.2.1]}\nenv: {clear: {SOLID_QUEUE_IN_PUMA: true}}"
+    result = initialised(tmp_path, NODE | {"Gemfile": "gem 'rails'\ngem 'solid_queue'", "config/deploy.yml": kamal})
+    assert result.app["processes"] == {"solid_queue": "./bin/jobs"}
+    assert "SOLID_QUEUE_IN_PUMA" not in result.app["env"]
+    assert result.state("SOLID_QUEUE_IN_PUMA") == "left out"
+    assert "# note: SOLID_QUEUE_IN_PUMA is left out" in result.text
+
+
 @pytest.mark.parametrize(
     ("line", "risks"),
     [

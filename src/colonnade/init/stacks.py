@@ -121,6 +121,7 @@ def _add_rails(project: _Project, gems: list[str]) -> None:
     for gem in (gem for gem in gems if gem in RAILS_WORKERS):
         if not any(re.search(f"{gem}|jobs", command) for command in app.processes.values()):
             add_process(app, gem, RAILS_WORKERS[gem], project.source(file))
+    _take_queue_out_of_puma(app)
     databases = "".join(project.text(f"config/database.yml{suffix}") for suffix in ("", ".sample", ".example"))
     # Also the default of a variable, as in `<%= ENV.fetch("ADAPTER", "postgresql") %>`.
     pattern = r"""adapter:\s*(?:<%.*?(?:,|\|\|)\s*["'])?(\w+)"""
@@ -133,6 +134,17 @@ def _add_rails(project: _Project, gems: list[str]) -> None:
         add_pooler_setting(app, "advisory_locks", project.source("config/database.yml"))
     for name in re.findall(r"""enable_extension\s+["'](?:\w+\.)?([\w-]+)""", project.text("db/schema.rb")):
         add_extension(app, name, project.source("db/schema.rb"))
+
+
+def _take_queue_out_of_puma(app: FoundApp) -> None:
+    """Leaves out the variable of `rails new` with which each worker starts Solid Queue, if a process runs the jobs."""
+    name, reason = "SOLID_QUEUE_IN_PUMA", "a process runs the jobs"
+    has_process = any(re.search(r"bin/jobs|solid_queue:start", command) for command in app.processes.values())
+    if has_process and name in app.env:
+        del app.env[name]
+        for entry in app.account.used_for(f"env.{name}"):
+            entry.leave_out(reason)
+        app.remarks.append(f"{name} is left out: {reason}")
 
 
 def _add_laravel(project: _Project) -> None:
