@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import shlex
 from datetime import datetime
+from fnmatch import fnmatch
 
 import pytest
 
@@ -38,6 +39,12 @@ def test_a_role_means_its_servers_and_its_daemons() -> None:
 
 def test_an_app_means_what_runs_its_release() -> None:
     assert asked(app="web") == dict.fromkeys(("app1", "app2"), ("colonnade-web@*", "colonnade-web-*"))
+
+
+@pytest.mark.parametrize("role", [None, Role.APP])
+@pytest.mark.parametrize("unit", ["colonnade-web@1", "colonnade-web@2b", "colonnade-web-mail@1b"])
+def test_workers_and_processes_are_read_without_naming_their_app(role: Role | None, unit: str) -> None:
+    assert any(fnmatch(f"{unit}.service", pattern) for pattern in asked(role=role)["app1"])
 
 
 def test_servers_narrow_everything_else() -> None:

@@ -94,6 +94,8 @@ def _of_role(server: ServerDesign, role: Role | None) -> Iterable[str]:
         if role is None or role in discover()[component].roles:
             yield from (unit.name for unit in resources if isinstance(unit, Unit) and unit.running)
     if role in (None, Role.APP):
+        # A deploy starts the workers, so they are not among the units above.
+        yield AppUnit("*", instance="*").stem
         # What runs only now and then: jobs, migrations, commands by hand.
         yield AppUnit("*", "*").stem
 
