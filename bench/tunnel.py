@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import shutil
-import signal
 import subprocess
 import tempfile
 from collections.abc import Iterable
@@ -64,4 +63,5 @@ def _dump_through_tunnel(site: tuple[str, ...], dump: Path) -> float:
                 subprocess.run([*pg_dump, "--format=custom"], env=login, stdout=file, check=True)
             return perf_counter() - began
         finally:
-            tunnel.send_signal(signal.SIGINT)
+            # A background job ignores SIGINT.
+            tunnel.terminate()
