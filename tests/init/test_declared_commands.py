@@ -136,6 +136,7 @@ def test_the_further_databases_of_rails_become_schemas(tmp_path):
     files = NODE | {"Gemfile": "gem 'rails'", "config/database.yml": DATABASES}
     result = initialised(tmp_path / "ruby", files)
     assert (result.app["database"]["schemas"], result.risks) == (["cache", "queue"], {"warehouse": "failure"})
+    assert result.app["database"]["connections"] == 120
     assert result.app["env"]["QUEUE_DATABASE_URL"] == "${DATABASE_URL}?schema_search_path=queue"
     assert result.app["env"]["PRIMARY_REPLICA_DATABASE_URL"] == "${DATABASE_REPLICA_URL}"
     assert "queue" in initialised(tmp_path / "sql", files | {"db/structure.sql": "SET a = 1;"}).risks

@@ -12,6 +12,8 @@ from colonnade.init.found_app import FoundApp
 
 OF_RAILS = ("cache", "queue", "cable")
 """A database of another name may be somebody else's."""
+CONNECTIONS = 120
+"""Each database has its own pool. Three idle servers hold 45 connections, and a deploy runs two releases."""
 
 
 def add_further_databases(app: FoundApp, text: str, source: str, has_sql_schema: bool) -> None:
@@ -31,11 +33,13 @@ def add_further_databases(app: FoundApp, text: str, source: str, has_sql_schema:
             entry.ask(questions.further_database(variable, url))
         else:
             app.database.setdefault("schemas", []).append(name)
+            app.database["connections"] = CONNECTIONS
             app.env[variable] = url
             entry.use("database.schemas")
             app.account.declare("variable", variable, source).use(f"env.{variable}")
             # Rails sets search_path for the session.
             app.account.declare("setting", f"schema {name}", source).use("database.pool")
+            app.account.declare("setting", f"pool {name}", source).use("database.connections")
 
 
 def _production(text: str) -> dict[str, object]:
