@@ -74,11 +74,11 @@ def test_the_site_comes_back_from_the_bucket_alone(site: LabSite, bucket: LabBuc
     (passphrase,) = re.findall(r"passphrase +(\S+)", site.run("backup", "sheet", "-e", "lab").stdout)
     note.unlink()
     site.lab("down", "--keep-bucket")
-    site.lab("up")
-    assert not keys(site) & written and release not in site.status()["releases"]
+    site.lab("up", "--bare")
     with_passphrase(site, f"not {passphrase}")
     refused = site.run("restore", "-e", "lab", "--from-nothing", "--yes", check=False)
     assert refused.returncode and "the passphrase does not open the backups" in refused.stderr
+    assert not site.status()["releases"]
     with_passphrase(site, passphrase)
     said = run_documented(site, "All servers are lost")
     assert "extension hstore in web updated to" in said
