@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import shlex
 import shutil
-import signal
 import subprocess
 import tempfile
 from collections.abc import Iterable, Iterator
@@ -73,7 +72,7 @@ def _trial(spec: Path) -> tuple[float, float, float]:
                 command = shlex.join(["python", "-c", OWN_START])
                 own.append(float(colonnade("try", "-f", str(spec), "--run", command).output))
         finally:
-            trial.send_signal(signal.SIGINT)
+            trial.terminate()
             trial.communicate()
     return first, median(rounds), median(own)
 

@@ -55,7 +55,7 @@ def test_no_file_that_only_linux_has() -> None:
 def test_commands_that_need_no_lab_import_nothing_of_it() -> None:
     program = """
 import sys
-from colonnade.cli.common.verbs import VERBS
+from colonnade.model.verbs import VERBS
 from colonnade.cli.main import build
 build({verb: target for verb, target in VERBS.items() if verb not in ("lab", "drill")})
 print(*sys.modules)

@@ -16,8 +16,8 @@ import pytest
 import typer
 
 import colonnade
-from colonnade.cli.common.verbs import VERBS
 from colonnade.cli.main import build
+from colonnade.model.verbs import VERBS
 from tests.cli.interrupt import interrupt
 
 ASK = """

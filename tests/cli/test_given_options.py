@@ -15,15 +15,15 @@ import pytest
 
 from colonnade import cli
 from colonnade.cli.common.given_options import (
-    COMMAND,
+    completion,
     given,
     remember,
     verb_first,
     with_given_options,
-    with_given_options_in_html,
 )
-from colonnade.cli.common.session import terminal
+from colonnade.cli.common.session import print_json, terminal
 from colonnade.cli.status import show
+from colonnade.model.suggested_commands import COMMAND
 from colonnade.observe.detached import DetachedCommands
 from colonnade.observe.status import judge
 from colonnade.operations.status_report import StatusReport
@@ -126,9 +126,16 @@ def test_the_reasons_in_the_json_of_status_repeat_them(options, capsys):
     assert json.loads(capsys.readouterr().out)["reasons"] == ["try: colonnade restart -e lab"]
 
 
+def test_json_repeats_them_in_advice_and_leaves_a_quotation_alone(options, capsys):
+    remember(["check", "-e", "lab"])
+    print_json({"findings": [{"hint": "colonnade apply", "server": None}], "lines": ["colonnade apply"]})
+    expected = {"findings": [{"hint": "colonnade apply -e lab", "server": None}], "lines": ["colonnade apply"]}
+    assert json.loads(capsys.readouterr().out) == expected
+
+
 def test_a_page_repeats_them_as_text(options):
     remember(["dashboard", "-e", "lab", "-f", "r&d"])
-    assert with_given_options_in_html("<p>colonnade top</p>") == "<p>colonnade top -e lab -f &#x27;r&amp;d&#x27;</p>"
+    assert completion().in_html("<p>colonnade top</p>") == "<p>colonnade top -e lab -f &#x27;r&amp;d&#x27;</p>"
 
 
 def test_no_verb_prints_a_command_without_them() -> None:

@@ -10,10 +10,10 @@ import pytest
 from typer.testing import CliRunner
 
 from colonnade.cli.common.habits import COUNTERPARTS, counterpart_error
-from colonnade.cli.common.verbs import VERBS
 from colonnade.cli.main import build
 from colonnade.cli.output.plan import as_text
 from colonnade.model.plan import Change, Plan
+from colonnade.model.verbs import VERBS
 from colonnade.version import VERSION
 from tests.sites import example
 

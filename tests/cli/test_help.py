@@ -7,8 +7,8 @@ import sys
 import pytest
 from typer.testing import CliRunner
 
-from colonnade.cli.common.verbs import GROUPS, VERBS
 from colonnade.cli.main import build
+from colonnade.model.verbs import GROUPS, VERBS
 
 
 def help_of(verbs: dict[str, str], *words: str) -> str:

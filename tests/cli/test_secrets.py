@@ -7,9 +7,9 @@ import sys
 import pytest
 
 from colonnade.cli.common import given_options
-from colonnade.cli.common.verbs import VERBS
 from colonnade.cli.main import build
 from colonnade.errors import UserError
+from colonnade.model.verbs import VERBS
 from colonnade.spec import load
 from colonnade.spec.secrets.store import read_vault, stored_values
 from tests.spec.conftest import ALL, APP, HEAD

@@ -11,9 +11,9 @@ import pytest
 from typer.testing import CliRunner
 
 from colonnade.cli import main
-from colonnade.cli.common.verbs import VERBS
 from colonnade.cli.main import build
 from colonnade.errors import Exit
+from colonnade.model.verbs import VERBS
 from colonnade.version import VERSION
 from tests.cli.interrupt import interrupt
 

@@ -27,7 +27,7 @@ from colonnade.model.resources import File, Unit
 from colonnade.spec import load
 from tests.apply.world import machines, read
 from tests.observe.dashboard.stories import shape
-from tests.sites import VAULT, design_of, example, install_program, with_options
+from tests.sites import EXAMPLES, VAULT, design_of, example, install_program, with_options
 
 HOST = "status.example.com"
 OPTIONS = DashboardOptions(host=HOST, users={"ada": "DASHBOARD_ADA"})
@@ -50,6 +50,12 @@ def test_it_knows_the_site_and_its_own_monitor_first() -> None:
     assert names[0] == "b"
     assert len(names) == len(set(names)) > 1
     assert "patroni.service" in data["units"]["a"]
+
+
+@pytest.mark.parametrize(("environment", "options"), [(None, {}), ("lab", {"-e": "lab"})])
+def test_its_commands_mean_its_own_environment(environment, options):
+    site = with_options(load(EXAMPLES / "trio/colonnade.toml", environment).site, OPTIONS)
+    assert json.loads(files(design_of(site), "a")[SETTINGS].content)["command_options"] == options
 
 
 def test_passwords_leave_the_operator_hashed() -> None:

@@ -11,9 +11,9 @@ from typer.core import TyperGroup
 
 from colonnade.cli.common.given_options import verb_first
 from colonnade.cli.common.habits import follow_as_option
-from colonnade.cli.common.verbs import VERBS
 from colonnade.cli.main import build
 from colonnade.errors import UserError
+from colonnade.model.verbs import VERBS
 from colonnade.spec.tables.schema import explain
 
 # NAME, … or on|off

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from colonnade.cli.common.verbs import VERBS
+from colonnade.model.verbs import VERBS
 from tests.docs.command_parser import complaint
 from tests.docs.pages import BLOCK, INLINE_CODE, PAGES, ROOT, name
 

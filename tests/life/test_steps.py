@@ -10,8 +10,8 @@ from itertools import islice
 import pytest
 import typer
 
-from colonnade.cli.common.verbs import VERBS
 from colonnade.cli.main import build
+from colonnade.model.verbs import VERBS
 from colonnade.spec import load
 from colonnade.spec.tables.apps import AppTable
 from tests.areas import AREAS

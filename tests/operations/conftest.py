@@ -6,8 +6,8 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from colonnade.cli.common.verbs import VERBS
 from colonnade.cli.main import build
+from colonnade.model.verbs import VERBS
 from colonnade.operations.opening import opening
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet

@@ -8,10 +8,10 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from colonnade.cli.common.verbs import VERBS
 from colonnade.cli.main import build
 from colonnade.errors import UserError
 from colonnade.model.revision import objection, revision_text
+from colonnade.model.verbs import VERBS
 from colonnade.spec.secrets import rotation
 from colonnade.spec.secrets.contents import Rotation, Secret
 from colonnade.spec.secrets.history import GENERATED, caught_up, newer, recorded

@@ -14,7 +14,7 @@ from typing import Annotated
 import typer
 import uvicorn
 
-from colonnade.cli.common.given_options import with_given_options_in_html
+from colonnade.cli.common.given_options import completion
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.components import discover
@@ -52,7 +52,7 @@ async def _serve(session: Session, port: int, browser: bool) -> None:
     token = secrets.token_urlsafe(24)
     with open_socket(LOCALHOST, port) as opened:
         at = f"{LOCALHOST}:{opened.getsockname()[1]}"
-        hub = LiveUpdates(session.site.name, with_given_options_in_html)
+        hub = LiveUpdates(session.site.name, completion().in_html)
         hosts = (at, f"localhost:{at.partition(':')[2]}")
         web = server(application(hub, token, hosts), hub)
         url = f"http://{at}/{token}/"

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable
-from dataclasses import replace
 from time import time
 
 import typer
@@ -55,11 +53,6 @@ async def _diagnose(session: Session) -> list[Finding]:
         report = await read_status_report(session, fleet)
         unfinished = [operation.as_finding(session.site) for operation in report.unfinished]
         # For the dashboard, without outages: it would show them until the next run.
-        diagnosis = Diagnosis(time(), tuple(_with_options([*unfinished, *findings])))
+        diagnosis = Diagnosis(time(), (*unfinished, *findings))
         await write_metrics(session.site, fleet, "doctor", as_samples(diagnosis), HELP)
-    return _with_options([*unfinished, *outage_findings(session.site, report), *findings])
-
-
-def _with_options(findings: Iterable[Finding]) -> list[Finding]:
-    """Completes the hints, also for JSON: without its -e, a command that deletes would mean production."""
-    return [replace(finding, hint=with_given_options(finding.hint)) for finding in findings]
+    return [*unfinished, *outage_findings(session.site, report), *findings]

@@ -22,8 +22,8 @@ from typer.core import TyperGroup
 from colonnade.cli.common.given_options import remember, verb_first, with_given_options
 from colonnade.cli.common.habits import counterpart_error, follow_as_option, help_as_option
 from colonnade.cli.common.recorded_commands import client_name, event_text
-from colonnade.cli.common.verbs import TOPICS, VERBS
 from colonnade.errors import Exit, UserError
+from colonnade.model.verbs import TOPICS, VERBS
 from colonnade.operations.commands import May, connects, find_command
 from colonnade.version import VERSION
 

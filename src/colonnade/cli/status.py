@@ -72,8 +72,7 @@ async def _watch(session: Session, output: str) -> NoReturn:
 def show(session: Session, report: StatusReport, output: str, detached: DetachedCommands) -> None:
     if output == "json":
         document = report_document(session.site, report, str(session.ca_path.resolve()))
-        reasons = [with_given_options(reason) for reason in document["reasons"]]
-        print_json({**document, "reasons": reasons, "detached": as_documents(detached)})
+        print_json({**document, "detached": as_documents(detached)})
     else:
         text = as_text(session.site, report.status, report_lines(session.site, report))
         print(with_given_options(text + status_text(detached)))

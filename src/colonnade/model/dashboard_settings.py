@@ -20,6 +20,8 @@ class Monitor(TypedDict):
 
 class SiteSettings(TypedDict):
     host: str
+    command_options: dict[str, str]
+    """For the commands that the page suggests."""
     outline: dict[str, Any]
     units: Mapping[str, Mapping[str, str]]
     users: dict[str, list[str]]

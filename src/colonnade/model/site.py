@@ -130,6 +130,8 @@ class Site:
     operator_keys: tuple[OperatorKeys, ...] = ()
     """Those of `[operators]`."""
     partner: Partner | None = None
+    environment: str | None = None
+    """The `-e` with which a command means this site."""
 
     @property
     def has_one_server(self) -> bool:

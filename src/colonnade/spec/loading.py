@@ -175,7 +175,7 @@ def _load_alone(
     secrets_path = _secrets_path(path, environment, state)
     suites = spec.lab.suites
     return Loaded(
-        site,
+        replace(site, environment=environment),
         notes,
         path,
         environment,

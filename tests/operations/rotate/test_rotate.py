@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 
-from colonnade.cli.common.verbs import VERBS
 from colonnade.cli.main import build
 from colonnade.errors import UserError
 from colonnade.model.vault import Vault
+from colonnade.model.verbs import VERBS
 from colonnade.operations.rotate import rotate as rotation
 from colonnade.remote.waiting import Waiting
 from colonnade.spec import load

@@ -2,24 +2,15 @@
 
 from __future__ import annotations
 
-import html
-import re
-import shlex
 from collections.abc import Sequence
 
 from colonnade.cli.common.program_name import program_name
-from colonnade.cli.common.verbs import GROUPS, VERBS
+from colonnade.model.suggested_commands import IN_LAB, Completion
+from colonnade.model.verbs import GROUPS
 
 SITE = {"-e": "-e", "--environment": "-e", "-f": "-f", "--file": "-f"}
 WITH_VALUE = (*SITE, "-o", "--output")
 ALONE = ("-y", "--yes")
-WITHOUT_SITE = ("explain", "init", "schema")
-ALONE_VERBS = [verb for verb in VERBS if verb not in GROUPS]
-IN_LAB = ("lab", "try")
-"""These verbs have no `-e`, and always mean the lab."""
-VERB = rf"(?:{'|'.join(GROUPS)}) [a-z-]+|{'|'.join(ALONE_VERBS)}"
-# A command with a path or with sudo is complete already.
-COMMAND = re.compile(rf"(?<!/)(?<!sudo )\bcolonnade (?P<verb>{VERB})(?![a-z-])(?=(?P<options>(?: -[ef] \S+)*))")
 given: dict[str, str] = {}
 """Of this run: `-e` and `-f` with their values."""
 
@@ -55,24 +46,10 @@ def remember(words: Sequence[str]) -> None:
             given[SITE[name]] = value or next(iter(arguments[i + 1 :]), "")
 
 
+def completion() -> Completion:
+    """Returns what lets suggested commands mean the site that this run is about."""
+    return Completion(given, program_name())
+
+
 def with_given_options(text: str) -> str:
-    """Commands in a message, so that they mean the site that this run is about."""
-    return COMMAND.sub(_repeated, text)
-
-
-def with_given_options_in_html(markup: str) -> str:
-    """Lets the commands on a page mean the site that this run is about."""
-    return COMMAND.sub(lambda match: html.escape(_repeated(match)), markup)
-
-
-def _repeated(match: re.Match[str]) -> str:
-    verb = match["verb"].partition(" ")[0]
-    options = [f"{name} {shlex.quote(given[name])}" for name in _lacking(verb, match["options"]) if name in given]
-    return " ".join([program_name(), match["verb"], *options])
-
-
-def _lacking(verb: str, options: str) -> tuple[str, ...]:
-    """Returns the options that a suggested command takes from this run. A command with `-f` names its site itself."""
-    if verb in WITHOUT_SITE or " -f " in options:
-        return ()
-    return ("-f",) if verb in IN_LAB or options else ("-e", "-f")
+    return completion().in_text(text)

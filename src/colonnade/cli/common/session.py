@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.cli.common.confirmation import choose, confirm
-from colonnade.cli.common.given_options import with_given_options
+from colonnade.cli.common.given_options import completion, with_given_options
 from colonnade.cli.output.apply_progress import ApplyProgress
 from colonnade.cli.output.live_area import print_progress
 from colonnade.cli.output.plan import as_text, summary
@@ -77,4 +77,4 @@ def log(text: str) -> None:
 
 
 def print_json(document: Any, *, ensure_ascii: bool = False) -> None:
-    print(json.dumps(document, indent=2, ensure_ascii=ensure_ascii))
+    print(json.dumps(completion().in_document(document), indent=2, ensure_ascii=ensure_ascii))

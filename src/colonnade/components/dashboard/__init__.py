@@ -60,6 +60,7 @@ def shared(layout: Layout) -> SiteSettings:
     }
     return {
         "host": options.host or "",
+        "command_options": {"-e": site.environment} if site.environment else {},
         "outline": as_json(make_outline(site, discover().values(), one_server_warning(site))),
         "units": layout.monitored_units,
         "users": users,

@@ -15,6 +15,7 @@ from starlette.types import ASGIApp
 
 from colonnade.model.dashboard_settings import DashboardSettings
 from colonnade.model.outline import Outline, from_json
+from colonnade.model.suggested_commands import Completion
 from colonnade.observe.dashboard import metrics
 from colonnade.observe.dashboard.live_updates import LiveUpdates
 from colonnade.observe.dashboard.login import Login, Users
@@ -123,7 +124,7 @@ async def serve(settings: Settings) -> None:
     ]
     questions = metrics.NOW | {" ".join(key): promql for key, promql in LOAD.items()}
     history = History(monitors, {**BOTH, **{name: query(promql) for name, promql in questions.items()}})
-    hub = LiveUpdates(settings.outline.name)
+    hub = LiveUpdates(settings.outline.name, Completion(settings.data["command_options"]).in_html)
     tls = settings.data["tls"]
     web = server(application(settings, hub), hub, ssl_certfile=tls["certificate"], ssl_keyfile=tls["key"])
     with open_socket(settings.data["address"], settings.data["port"]) as opened:
