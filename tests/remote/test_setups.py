@@ -13,7 +13,7 @@ from colonnade.errors import UserError
 from colonnade.model.site import Access
 from colonnade.onhost.steps.content import read_texts
 from colonnade.remote.agent import ask
-from colonnade.remote.connection import connect
+from colonnade.remote.connection import Remote, connect
 from colonnade.remote.greeting import MARK, Greeting, GreetingFilter
 from colonnade.trial.server import find_access
 from tests.remote.test_login import WEB, home, reports
@@ -60,7 +60,6 @@ class Setup:
         text = self.text_for_root if process.get_extra_info("username") == "root" else b""
         process.stdout.write(text)
         if text == CLOUD_INIT:
-            await process.stdin.readline()
             process.exit(142)
             return
         if MARK in process.command:
@@ -199,7 +198,15 @@ def test_a_mark_may_come_in_pieces_and_is_asked_for_only_after_a_greeting(text):
     assert GreetingFilter(greeting, "ls").command == (first.command if text else "ls")
 
 
-def test_a_login_that_names_another_user_gets_that_line_of_the_spec(ssh):
+@pytest.mark.parametrize("ends_before_input", [False, True])
+def test_a_login_that_names_another_user_gets_that_line_of_the_spec(ssh, monkeypatch, ends_before_input):
+    async def start_and_await_end(remote, command, start=Remote.start):
+        process = await start(remote, command)
+        await process.wait_closed()
+        return process
+
+    if ends_before_input:
+        monkeypatch.setattr(Remote, "start", start_and_await_end)
     ssh.text_for_root = CLOUD_INIT
     assert ssh.refusal().endswith('try: user = "admin" in [ssh]')
 

@@ -18,6 +18,7 @@ from typing import Any, ParamSpec, TypeVar
 
 from colonnade.errors import UserError
 from colonnade.model.sources import needed_modules, source_text, without_comments
+from colonnade.remote.channels import Process
 from colonnade.remote.connection import AgentProcess, KeyRemote, Remote
 from colonnade.remote.greeting import NOT_RUN
 from colonnade.remote.login import LoginRefused, unreachable
@@ -86,7 +87,7 @@ async def exchange(remote: Remote, name: str, request: Mapping[str, Any], module
         agent_process.write((b"" if agent_process.known else opening(remote)) + line)
         agent_process.known.update(lacking)
         if not (answer := await agent_process.line()):
-            raise await _ended(remote, name, agent_process)
+            raise await early_end_error(remote, name, agent_process.process)
     return answer
 
 
@@ -212,10 +213,11 @@ def _result(remote: Remote, line: bytes) -> Any:
     return answer["answer"]
 
 
-async def _ended(remote: Remote, name: str, agent_process: AgentProcess) -> UserError:
-    error = await agent_process.process.stderr.read()
-    await agent_process.process.wait_closed()
-    if agent_process.process.exit_status is None:
+async def early_end_error(remote: Remote, name: str, agent: Process) -> UserError:
+    """Returns why the agent has ended without an answer."""
+    error = await agent.stderr.read()
+    await agent.wait_closed()
+    if agent.exit_status is None:
         return unreachable(remote.server, "the connection was lost", "run the command again")
     return agent_error(remote, name, error)
 

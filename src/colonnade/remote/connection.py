@@ -56,7 +56,7 @@ class AgentProcess:
     _received: bytearray = field(default_factory=bytearray)
 
     def write(self, data: bytes) -> None:
-        self.process.stdin.write(data)
+        offer_input(self.process, data)
 
     def send_line(self, line: bytes) -> None:
         self.process.stdin.write(line + b"\n")
@@ -127,9 +127,7 @@ class Remote:
     async def run(self, words: str, stdin: bytes = b"") -> Result:
         """As `require`, for a caller to whom a failure is an answer."""
         process = await self.start(self.shell(words))
-        # The command may have ended without its input.
-        with suppress(BrokenPipeError):
-            process.stdin.write(stdin)
+        offer_input(process, stdin)
         process.stdin.write_eof()
         done = await process.wait()
         return Result(_status(done), _bytes(done.stdout), _bytes(done.stderr))
@@ -137,7 +135,7 @@ class Remote:
     async def stream(self, words: str, stdin: bytes, line: Callable[[bytes], None]) -> tuple[int, bytes]:
         """Calls `line` for each line of standard output as it comes; exit status and standard error."""
         async with self._running(words) as process:
-            process.stdin.write(stdin)
+            offer_input(process, stdin)
             process.stdin.write_eof()
             async for received in process.stdout:
                 # The end of the stream may arrive as one more, empty line.
@@ -196,7 +194,7 @@ class Remote:
     ) -> tuple[int, bytes]:
         """Writes a command's standard output to a local file; its status and errors."""
         async with self._running(words) as process:
-            process.stdin.write(stdin)
+            offer_input(process, stdin)
             process.stdin.write_eof()
             with target.open("wb") as file:
                 while piece := await process.stdout.read(PIECE):
@@ -250,6 +248,12 @@ class KeyRemote(Remote):
         if result.status:
             raise UserError(self.server.name, problem, "see colonnade status", detail=result.detail)
         return result.output
+
+
+def offer_input(process: Process, data: bytes) -> None:
+    """Writes to the command's standard input, unless the command has ended. Its output then says why."""
+    with suppress(BrokenPipeError):
+        process.stdin.write(data)
 
 
 def _pieces(source: Path) -> Iterator[bytes]:

@@ -11,9 +11,9 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Role, Server, Site
 from colonnade.onhost.steps.lock import Holder, hold_lock
-from colonnade.remote.agent import COMMAND, agent_error, opening, parse_answer, request_line
+from colonnade.remote.agent import COMMAND, early_end_error, opening, parse_answer, request_line
 from colonnade.remote.channels import Process
-from colonnade.remote.connection import AGAIN, LOST, Remote
+from colonnade.remote.connection import AGAIN, LOST, Remote, offer_input
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait
 
@@ -101,7 +101,7 @@ class LockHolders:
 
         async def start(remote: Remote) -> None:
             agent = agents[remote.server.name] = await remote.start(remote.command(COMMAND))
-            agent.stdin.write(opening(remote))
+            offer_input(agent, opening(remote))
 
         async def request(remote: Remote) -> Holder:
             return await self._request_one(remote, agents[remote.server.name], wait)
@@ -118,9 +118,9 @@ class LockHolders:
         return answers, errors
 
     async def _request_one(self, remote: Remote, agent: Process, wait: float) -> Holder:
-        agent.stdin.write(request_line(remote, hold_lock, self.who, wait))
+        offer_input(agent, request_line(remote, hold_lock, self.who, wait))
         if not (line := await agent.stdout.readline()):
-            raise agent_error(remote, "lock", await agent.stderr.read())
+            raise await early_end_error(remote, "lock", agent)
         answer: Holder = parse_answer(remote, line)
         if answer["held"]:
             end = self._ends[remote.server.name] = asyncio.create_task(_await_end(agent))
