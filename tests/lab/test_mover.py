@@ -59,7 +59,7 @@ def mover_line(site: LabSite) -> dict[str, Any]:
 
 def test_going_live_moves_the_address_to_each_balancer_and_back_from_one_that_may_only_read(moved: LabSite) -> None:
     holders, targets = moved.await_verdict()["holders"], provider(moved)["targets"]
-    assert "drain --test-mover" in mover_line(moved)["hint"]
+    assert "drain -e lab --test-mover" in mover_line(moved)["hint"]
     provider(moved, read_only=1 if 2 in targets.values() else 2)
     try:
         refused = moved.run("drain", "--test-mover", "--yes", "-e", "lab", check=False)
