@@ -18,7 +18,7 @@ IN_LAB = ("lab", "try")
 VERB = rf"(?:{'|'.join(GROUPS)}) [a-z-]+|{'|'.join(ALONE_VERBS)}"
 # A command with a path or with sudo is complete already.
 COMMAND = re.compile(rf"(?<!/)(?<!sudo )\bcolonnade (?P<verb>{VERB})(?![a-z-])(?=(?P<options>(?: -[ef] \S+)*))")
-ADVICE_KEYS = ("detail", "facts", "findings", "live", "notes", "problem", "reasons", "summary", "unseen")
+ADVICE_KEYS = ("alerts", "facts", "findings", "live", "notes", "reasons", "stopped", "unseen")
 """The parts of a JSON document that suggest commands. Other parts quote what happened, and must stay as they are."""
 
 
