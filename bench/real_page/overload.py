@@ -50,6 +50,9 @@ async def overload(setup: Setup) -> Overload:
             await visitor.log_in()
         readers = [visitor.read for visitor in visitors]
         capacity = await highest_rate(readers[: BUSY_VISITORS_PER_SERVER * len(setup.machines)], CAPACITY)
+        # A TLS handshake for each request would cost this process a whole core, which the measured side then lacks.
+        for visitor in visitors:
+            await visitor.open_connections(math.ceil(TIMES * capacity * PATIENCE / VISITORS))
         moments = random_moments(TIMES * capacity, OVERLOAD, 0)
         moments += [OVERLOAD + moment for moment in random_moments(SHARES[0] * capacity, AFTERWARDS, 1)]
         return Overload(capacity, await send_impatiently(readers, moments, PATIENCE))

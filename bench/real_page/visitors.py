@@ -5,6 +5,7 @@ Every answer is checked.
 
 from __future__ import annotations
 
+import asyncio
 import ssl
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
@@ -51,6 +52,15 @@ class Visitor:
         await self._request("/login")
         await self._request("/login", {"username": self._name, "password": self._name})
         await self._write()
+
+    async def open_connections(self, count: int) -> None:
+        """Prepares for so many requests at once. The app does not notice."""
+
+        async def ask_for_absent_file() -> None:
+            response = await self._client.get("/static/absent", server_hostname=self._domain)
+            await response.read()
+
+        await asyncio.gather(*(ask_for_absent_file() for _ in range(count)))
 
     async def use_app(self) -> None:
         """Makes the next request of a user who is logged in."""
