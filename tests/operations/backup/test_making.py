@@ -99,3 +99,17 @@ def test_with_a_bucket_each_server_looks_again_after_the_primarys_backup():
     back_up(Logged("a"), Logged("b", "full"), Logged("c"), bucket=True)
     after = commands[commands.index(("b", making.START)) :]
     assert {name for name, words in after if words == making.WATCH} == {"a", "b", "c"}
+
+
+@pytest.mark.parametrize("bucket", [False, True])
+def test_a_unit_that_only_tidies_up_after_an_earlier_backup_is_started_again(bucket):
+    class Tidying(Keeper):
+        is_running = True
+
+        async def run(self, words):
+            if self.is_running and words.startswith("systemctl"):
+                self.is_running = words != making.START
+                return Result(0, b"activating\n", b"")
+            return await super().run(words)
+
+    assert back_up(Tidying("a", "diff"), bucket=bucket)[-1] == "a: done, a diff backup of 5.0 MB"

@@ -16,6 +16,7 @@ from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import waiting_for
 
 START = "systemctl start colonnade-backup.service"
+STATE = "systemctl is-active colonnade-backup.service"
 WATCH = "systemctl start colonnade-backup-watch.service"
 JOURNAL = "journalctl -I -u colonnade-backup -o cat -n 10 --no-pager"
 REPAIR = "repair that server as the runbook DatabaseCorrupt says, then colonnade backup now"
@@ -27,11 +28,13 @@ async def make_backups(site: Site, fleet: Fleet, log: Callable[[str], None], *, 
     made: list[Backup] = []
 
     async def back_up(remote: Remote) -> None:
-        name, alone = remote.server.name, Fleet({remote.server.name: remote})
-        before = {backup.label for backup in await read_all_backups(site, alone)}
+        name = remote.server.name
+        was_running = (await remote.run(STATE)).text.strip() == "activating"
         with waiting_for(server_lines(log), name, "the backup"):
-            journal = await _run_unit(remote, full=full)
-        new = [backup for backup in await read_all_backups(site, alone) if backup.label not in before]
+            new, journal = await _new_backups(site, remote, full=full)
+            # The start has only joined a run whose backup was listed already.
+            if was_running and not new and journal is None:
+                new, journal = await _new_backups(site, remote, full=full)
         made.extend(new)
         # With a bucket, the replicas leave the backup to the primary's server.
         if bucket and not new and journal is None:
@@ -53,6 +56,14 @@ async def make_backups(site: Site, fleet: Fleet, log: Callable[[str], None], *, 
         raise errors[0]
     if not made:
         raise UserError(site.name, "no backup was made: no database server is the primary", "colonnade status")
+
+
+async def _new_backups(site: Site, remote: Remote, *, full: bool) -> tuple[list[Backup], str | None]:
+    """Runs the unit. Returns the backups that have appeared, and the end of its journal if it has failed."""
+    alone = Fleet({remote.server.name: remote})
+    before = {backup.label for backup in await read_all_backups(site, alone)}
+    journal = await _run_unit(remote, full=full)
+    return [backup for backup in await read_all_backups(site, alone) if backup.label not in before], journal
 
 
 async def _run_unit(remote: Remote, *, full: bool) -> str | None:
