@@ -174,7 +174,8 @@ def test_backups_are_made_one_after_the_other(steps):
     listings = iter([(), (Backup("a", "1F", "full", datetime.now(UTC), 1),)] * 2)
     steps.note(making, "read_all_backups", lambda *_: next(listings), lambda *_: "list")
     steps.run("backup", "now")
-    assert steps.events == [step for name in "ab" for step in ("list", f"{name}: {making.START}", "list")]
+    first, second = ([f"{name}: {making.STATE}", "list", f"{name}: {making.START}", "list"] for name in "ab")
+    assert steps.events == first + second
 
 
 def test_a_rollback_has_the_lock(steps):
