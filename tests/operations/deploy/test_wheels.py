@@ -63,17 +63,16 @@ def test_pure_python_with_the_tag_of_this_computer_is_taken(require: Write, fold
     assert built.requirements == ("plain==1", "tagged==1")
 
 
-def test_every_package_that_needs_a_compiler_is_named_with_a_way_out(
-    bundle: Build, require: Write, folder: Path
-) -> None:
+def test_every_package_that_needs_a_compiler_is_named_with_a_way_out(require: Write, folder: Path, cache: Path) -> None:
     source_package(folder / "index", "native", before=COMPILES)
     source_package(folder / "index", "tagged", before="content = b'\\x7fELF'", tag=OWN_TAG)
     source_package(folder / "index", "plain")
     require("native==1", "tagged==1", "plain==1")
+    # No computer runs the tests with this Python. Servers with the computer's own Python could use `tagged`.
     with pytest.raises(UserError) as caught:
-        bundle()
+        build(App("web", folder, command="true"), print, (Target("3.10", "x86_64"),), cache=cache)
     assert str(caught.value) == (
-        f"{folder}/requirements.txt: native==1 and tagged==1 need a compiler, and have no wheel for Python 3.13 on "
+        f"{folder}/requirements.txt: native==1 and tagged==1 need a compiler, and have no wheel for Python 3.10 on "
         "x86_64\n"
         "  try: build a wheel of native==1 and tagged==1 on a Debian 13 machine and require the file: ./wheels/….whl"
     )
