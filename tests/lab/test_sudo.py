@@ -15,6 +15,13 @@ from colonnade.errors import Exit, UserError
 from colonnade.lab import processes, sudo
 
 ROOT = Path(__file__).parents[2]
+# Python's own handler misses a signal that arrives just before the sleep.
+TOOL = """
+import os, signal, time
+assert signal.signal(signal.SIGINT, signal.SIG_DFL) != signal.SIG_IGN
+print(os.getpid())
+time.sleep(200)
+"""
 
 
 @sudo.as_root
@@ -80,7 +87,7 @@ def test_ctrl_c_ends_the_tools_of_a_call_and_leaves_root_for_the_cleanup(stand_i
 
     sudo.obtain_root(print)
     with pytest.raises(KeyboardInterrupt) as caught:
-        shell(f"exec {sys.executable} -uc 'import os, time; print(os.getpid()); time.sleep(200)'", interrupt)
+        shell(f"exec {sys.executable} -uc '{TOOL}'", interrupt)
     assert processes.wait_gone(caught.value.args[0], 60)
     assert shell("true", print) == 0
 
