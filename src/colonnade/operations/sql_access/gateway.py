@@ -19,7 +19,7 @@ from colonnade.operations.session import Session
 from colonnade.operations.sql_access import protocol
 from colonnade.operations.sql_access.protocol import Message
 from colonnade.remote.channels import Process
-from colonnade.remote.connection import LOST, Remote, connect
+from colonnade.remote.connection import LOST, Remote, connect, offer_input
 from colonnade.remote.fleet import open_fleet
 from colonnade.remote.ssh_library import asyncssh
 
@@ -70,7 +70,7 @@ class Gateway:
     async def cancel(self, destination: Destination, request: Message) -> None:
         """Passes on a client's request to cancel a query. Any local proxy sends it to all database servers."""
         _, process = await self._start(destination.port)
-        process.stdin.write(bytes(request))
+        offer_input(process, bytes(request))
         try:
             await wait_at_most(process.stdout.read(), LOGIN_SECONDS)
         finally:
