@@ -125,7 +125,10 @@ def test_a_killed_drill_gives_the_power_back_without_a_password(computer):
     drill = "colonnade drill run primary-lost -e lab --anyway"
     await_crash = f"while [ {links} = $before ]; do kill -0 $!; sleep 0.5; done"
     await_start = "while ls .colonnade/lab/lost-* 2>/dev/null; do sleep 3; done"
-    with_machines(computer, f"before={links}; {drill} & {await_crash}; sleep 2; kill -KILL $!; {await_start}")
+    show_priority = "chrt --pid $(pgrep --parent $! --full colonnade.drill.load)"
+    kill = f"sleep 2; {show_priority}; kill -KILL $!"
+    shown = with_machines(computer, f"before={links}; {drill} & {await_crash}; {kill}; {await_start}")
+    assert "SCHED_RR" in shown
     assert with_machines(computer, "colonnade lab ps").count(" running ") == 3
 
 

@@ -23,13 +23,11 @@ import uvloop
 from colonnade.drill.load.generator import Generator
 from colonnade.drill.load.headroom import require_descriptors
 from colonnade.drill.load.load import Load
+from colonnade.drill.load.priority import raise_priority
 from colonnade.drill.load.wire import operation_line, read_load, summary_line
 from colonnade.drill.load.writer import Writer
 from colonnade.errors import UserError
 
-# Before all the machines of a lab on the same computer, where root may ask for it: what waits for the processor here
-# would be taken for the site's. `nice` would not do, it counts only among the processes of one session.
-PRIORITY = 1
 # OPEN_MAX of macOS, which refuses more although its hard limit is infinite.
 MAC_OPEN_FILES = 10240
 FLUSH = 0.05
@@ -44,9 +42,7 @@ def main() -> int:
     except UserError as error:
         print(error, file=sys.stderr)
         return int(error.exit_code)
-    if sys.platform == "linux":
-        with contextlib.suppress(OSError):
-            os.sched_setscheduler(0, os.SCHED_RR, os.sched_param(PRIORITY))
+    raise_priority(os.getpid())
     with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
         runner.run(_make(load))
     return 0

@@ -11,9 +11,11 @@ from contextlib import asynccontextmanager
 
 from colonnade.drill.load.lateness import Summary
 from colonnade.drill.load.load import Load
+from colonnade.drill.load.priority import raise_priority_as_root
 from colonnade.drill.load.route import Sink
 from colonnade.drill.load.wire import load_line, read_line
 from colonnade.errors import UserError
+from colonnade.lab import sudo
 
 # For its start: imports on a busy computer, and the connections it opens first.
 START = 30.0
@@ -90,9 +92,12 @@ async def running(load: Load, sink: Sink) -> AsyncIterator[LoadProcess]:
         start_new_session=True,
     )
     assert process.stdin  # noqa: S101  asked for
-    process.stdin.write(load_line(load))
     load_process = LoadProcess(process, sink)
     try:
+        if sudo.channel:
+            # The generator starts its threads when it has read the load, so they inherit the priority.
+            await asyncio.to_thread(raise_priority_as_root, process.pid)
+        process.stdin.write(load_line(load))
         await load_process.begun()
         yield load_process
     except BaseException:
