@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import subprocess
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -10,21 +11,28 @@ from contextlib import contextmanager
 import pytest
 
 from colonnade.components.nginx.access_log import ACCESS_LOG
-from tests.lab.curl import asked
+from tests.lab.curl import asked, curl_command
 from tests.lab.machines import on
 from tests.lab.releases import configured, deploy, rewritten
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 PAGE = """
+import asyncio
 import os
-from starlette.responses import PlainTextResponse
+from starlette.responses import PlainTextResponse, StreamingResponse
 
+async def ticks():
+    while True:
+        yield await asyncio.sleep(0.5, b"tick\\n")
+
+app.add_route("/ticks", lambda request: StreamingResponse(ticks(), media_type="text/event-stream"))
 app.add_route("/products", lambda request: PlainTextResponse(f"{{{}}} {{os.environ.get('COLOR')}}"))
 """
 KEYS = (
     "watch = 15",
     "canary = 0",
+    "drain = 400",
     'processes.queue = { command = "sleep infinity", settle = 1 }',
     'jobs.tick = { command = "true", at = "*:*:0/10" }',
 )
@@ -62,6 +70,19 @@ def visitors(site):
     visitor.result()
 
 
+@contextmanager
+def open_stream(site):
+    """Keeps a worker from ending, with a request that has to last for the whole block."""
+    command = curl_command(site, site.session.site.domain, "/ticks", "--no-buffer")
+    with subprocess.Popen(command, stdout=subprocess.PIPE) as curl:
+        try:
+            assert curl.stdout.readline() == b"tick\n"
+            yield
+            assert curl.poll() is None
+        finally:
+            curl.kill()
+
+
 def running(site, server):
     command = "systemctl list-units --plain --no-legend --state=active,deactivating 'colonnade-web*@*'"
     return on(site, server, command).splitlines()
@@ -90,12 +111,14 @@ def test_a_server_that_has_missed_a_hotfix_runs_nothing_until_apply(trio, write_
     (trio.spec.parent.parent / "guestbook/static/hotfix.css").write_text("p {}")
     print(trio.run("deploy", "-e", "lab", "--reachable").stderr)
     with configured(trio, 'env.COLOR = "blue"'):
-        trio.run("apply", "-e", "lab", "--yes", "--reachable")
-        trio.lab("start", "c")
-        with visitors(trio) as answers:
-            reason = "and new settings, and does not run the app: colonnade apply"
-            until(lambda: reason in str(trio.status()["reasons"]), "status does not say what c has missed", 90)
-            until(lambda: answers.total() > 40, "visitors get no answers", 60)
+        # As a web server, c also misses the drain of the workers without COLOR.
+        with open_stream(trio):
+            trio.run("apply", "-e", "lab", "--yes", "--reachable")
+            trio.lab("start", "c")
+            with visitors(trio) as answers:
+                reason = "and new settings, and does not run the app: colonnade apply"
+                until(lambda: reason in str(trio.status()["reasons"]), "status does not say what c has missed", 90)
+                until(lambda: answers.total() > 80, "visitors get no answers", 60)
         print(trio.run("status", "-e", "lab", check=False).stdout)
         assert set(answers) == {"3 blue"}
         for name, status in (("hotfix", 200), ("absent", 404)):
@@ -109,7 +132,7 @@ def test_a_server_that_has_missed_a_hotfix_runs_nothing_until_apply(trio, write_
         until(lambda: len(running(trio, "c")) > 1, "c does not serve although no other server answers", 60)
         for server in "ab":
             on(trio, server, f"systemctl start {WATCH}")
-        # systemd would kill a worker that misses its signal after 30 s.
+        # systemd would kill a worker that misses its signal only after `drain`.
         until(lambda: not running(trio, "c"), "c goes on serving", 28)
 
         with visitors(trio) as answers:
