@@ -17,6 +17,8 @@ from colonnade.lab import disk, image, nspawn, processes, root_filesystem
 from colonnade.lab.spec import Machine
 from colonnade.model.site import Role, Server
 from colonnade.observe import prometheus
+from colonnade.onhost.lib.manifest import MANIFEST
+from colonnade.operations.opening.stale_spec import with_this_apply
 from tests.lab.connections import complete
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
@@ -63,6 +65,7 @@ def start_saved(site: LabSite, project: Path) -> None:
         _copy(saved / "machines" / machine.name, machine.folder)
     lab.up(machines, print)
     site.await_verdict(within=300)
+    _adopt_history(site)
     # The load balancer that boots first takes all addresses.
     owners = {vip.address: [vip.owner] for vip in site.session.site.vips}
     until(lambda: owners.items() <= site.status()["holders"].items(), "an address is not with its owner", 60)
@@ -83,6 +86,14 @@ def is_usable(saved: Path) -> bool:
     if not (saved / "state").exists() or not 0 <= time() - saved.stat().st_mtime < MAX_AGE:
         return False
     return all((image.CACHE / record.read_text()).is_dir() for record in saved.glob("machines/*/image"))
+
+
+def _adopt_history(site: LabSite) -> None:
+    """Records the first apply as this folder's. `apply` refuses to remove keys that another checkout has applied."""
+    (own,) = with_this_apply(site.session.loaded, ())
+    field = f'"checkout": "{own.checkout}"'
+    for server in site.session.site.servers:
+        on(site, server.name, f"""sed -i 's/"checkout": "[^"]*"/{field}/g' {MANIFEST}""")
 
 
 def _save(site: LabSite, saved: Path) -> None:
