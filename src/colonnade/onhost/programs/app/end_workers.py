@@ -11,6 +11,8 @@ import os
 import random
 import subprocess
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager, nullcontext
 
 from colonnade.onhost.lib.files import remove
 from colonnade.onhost.lib.unit_names import AppUnit
@@ -29,19 +31,37 @@ def main(verb: str, folder: str, app: str, seconds: str, closing: str, code: str
     units = {name: AppUnit(app, instance=name).service for name in names}
     ports = [port(folder, app, name) for name in names]
     end = time.monotonic() + float(seconds)
-    wait_until_closed(ports, end - float(closing))
-    if code == "code":
-        chosen = [units[name] for name in names if verb == "stop" or not is_retired(folder, name)]
-        subprocess.run(["systemctl", verb, "--no-block", *chosen], check=False)
-        wait_until_closed(ports, end - float(closing) * REST)
-    close_one_by_one(ports, end)
-    if verb == "restart":
-        return
-    subprocess.run(["systemctl", "stop", *units.values()], check=False)
+    with closed_to_other_servers(ports) if verb == "stop" else nullcontext():
+        wait_until_closed(ports, end - float(closing))
+        if code == "code":
+            chosen = [units[name] for name in names if verb == "stop" or not is_retired(folder, name)]
+            subprocess.run(["systemctl", verb, "--no-block", *chosen], check=False)
+            wait_until_closed(ports, end - float(closing) * REST)
+        close_one_by_one(ports, end)
+        if verb == "restart":
+            return
+        subprocess.run(["systemctl", "stop", *units.values()], check=False)
     # The first worker last: its link stands for all.
     for name in reversed(names):
         path = f"{folder}/workers/{name}"
         remove(path, f"{path}.settings", f"{path}.retired")
+
+
+@contextmanager
+def closed_to_other_servers(ports: list[int]) -> Iterator[None]:
+    """Refuses new connections to these ports: a web server that was away does not know that they are drained.
+
+    The kernel removes a table with the flag `owner` when its nft ends, so the rule cannot outlive this program's unit.
+    """
+    numbers = ", ".join(map(str, ports))
+    rule = f"iif != lo tcp dport {{ {numbers} }} tcp flags syn / syn,ack reject with tcp reset"
+    chain = f"chain input {{ type filter hook input priority filter + 1; {rule}; }}"
+    table = f"add table inet colonnade_retired_{ports[0]} {{ flags owner; {chain}; }}"
+    # nft would write its history to HOME.
+    command = ["env", "HOME=/nonexistent", "nft", "--interactive"]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True) as nft:
+        print(table, file=nft.stdin, flush=True)
+        yield
 
 
 def is_retired(folder: str, name: str) -> bool:
