@@ -104,6 +104,21 @@ def test_a_release_that_breaks_one_page_goes_back(trio, write_page):
     assert set(answers) == {"1 None", "2 None"}
 
 
+def test_a_rollback_opens_the_workers_that_were_ending(trio, write_page):
+    def has_closed_workers():
+        return any("colonnade_retired" in on(trio, server, "nft list tables") for server in "abc")
+
+    before = asked(trio, trio.session.site.domain, "/products")[2]
+    write_page(0)
+    with open_stream(trio), visitors(trio) as answers:
+        deploy(trio)
+        assert has_closed_workers()
+        trio.run("rollback", "-e", "lab")
+        until(lambda: not has_closed_workers(), "the stream's worker stays closed", 60)
+        trio.await_verdict()
+    assert set(answers) == {before, "0 None"}
+
+
 def test_a_server_that_has_missed_a_hotfix_runs_nothing_until_apply(trio, write_page):
     trio.lab("stop", "c")
     trio.primary("patroni")
