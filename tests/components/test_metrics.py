@@ -8,6 +8,7 @@ from functools import cache
 import pytest
 
 from colonnade.components import haproxy, local_proxy
+from colonnade.components.prometheus.annotations import Annotator
 from colonnade.components.prometheus.configuration import DROPPED
 from colonnade.components.prometheus.rules import rule_groups
 from colonnade.model.rules import AlertRule, Severity
@@ -52,5 +53,5 @@ def test_haproxy_is_asked_for_each_of_its_metrics_that_is_used() -> None:
 )
 def test_a_slow_alert_fires_no_later(waits: str, reads_days: bool, interval: str | None, rendered: str) -> None:
     alert = AlertRule("Late", "up == 0", Severity.WARNING, "server", "", "", for_=waits, reads_days=reads_days)
-    (group,) = (group for group in rule_groups([alert], "") if group["rules"])
+    (group,) = (group for group in rule_groups([alert], Annotator("")) if group["rules"])
     assert (group.get("interval"), group["rules"][0]["for"]) == (interval, rendered)

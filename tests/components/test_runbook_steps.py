@@ -1,16 +1,23 @@
-"""An alert has a link that works in a mail, or the steps of its runbook."""
+"""An alert has a link that works in a mail, or the steps of its runbook. Its commands mean the site that sent it."""
 
-from colonnade.components.prometheus.rules import rule_groups
-from tests.sites import design_of, with_every_alert
+import re
+from dataclasses import replace
+
+import pytest
+import yaml
+
+from colonnade.components.prometheus import RULES
+from colonnade.components.prometheus.options import PrometheusOptions
+from tests.sites import design_of, file_of, with_every_alert, with_options
 
 
-def annotations(runbooks):
-    groups = rule_groups(design_of(with_every_alert()).layout.rules, runbooks)
+def annotations(site):
+    groups = yaml.safe_load(file_of(design_of(site), "a", RULES))["groups"]
     return {rule["alert"]: rule["annotations"] for group in groups for rule in group["rules"] if "alert" in rule}
 
 
 def test_without_a_url_every_alert_carries_its_steps_as_plain_text():
-    alerts = annotations("docs/runbooks")
+    alerts = annotations(with_every_alert())
     assert "patronictl -c /etc/patroni/config.yml list" in alerts["NoPrimary"]["steps"]
     for name, alert in alerts.items():
         assert alert["runbook_url"] == f"docs/runbooks/{name}.md"
@@ -20,6 +27,37 @@ def test_without_a_url_every_alert_carries_its_steps_as_plain_text():
 
 
 def test_with_a_url_an_alert_only_links():
-    alert = annotations("https://wiki.example.com/runbooks")["NoPrimary"]
+    site = with_options(with_every_alert(), PrometheusOptions(runbooks="https://wiki.example.com/runbooks"))
+    alert = annotations(site)["NoPrimary"]
     assert alert["runbook_url"] == "https://wiki.example.com/runbooks/NoPrimary.md"
     assert "steps" not in alert
+
+
+def in_environments(own, partner):
+    site = with_every_alert()
+    return replace(site, environment=own, partner=replace(site.partner, environment=partner))
+
+
+def test_no_alert_of_the_lab_suggests_a_command_for_production():
+    alerts = annotations(in_environments("lab-standby", "lab"))
+    assert "`colonnade status -e lab-standby` says" in alerts["AddressMisrouted"]["description"]
+    assert "`colonnade secrets set -e lab-standby NAME`" in alerts["AddressMisrouted"]["steps"]
+    texts = " ".join(text for alert in alerts.values() for text in alert.values())
+    commands = re.findall(r"(?<![=\w])(?<!inet )colonnade [a-z][^`&]*", texts)
+    environments = {command: re.findall(r" -e (\S+)", command) for command in commands}
+    assert {command: names for command, names in environments.items() if names not in (["lab"], ["lab-standby"])} == {}
+
+
+@pytest.mark.parametrize(
+    ("own", "partner", "takeover", "backups"),
+    [
+        ("standby", None, "take-over -e standby --lost", "backup list"),
+        ("lab-paris", "lab", "take-over -e lab-paris --lost", "backup list -e lab"),
+        pytest.param(None, "standby", "take-over --lost", "backup list -e standby", id="after a takeover"),
+    ],
+)
+def test_a_standbys_alerts_tell_the_two_sites_apart(own, partner, takeover, backups):
+    alerts = annotations(in_environments(own, partner))
+    assert f"`colonnade {takeover}`" in alerts["PartnerDown"]["steps"]
+    assert f"`colonnade {backups}`" in alerts["StandbyBehind"]["steps"]
+    assert ("`colonnade stand-by`" in alerts["NoStandby"]["steps"]) == (own is None)

@@ -47,6 +47,11 @@ class Completion:
         return " ".join([self.program, match["verb"], *options])
 
 
+def environment_options(environment: str | None) -> dict[str, str]:
+    """Returns the options of commands that a server suggests. A server does not know where the spec is."""
+    return {"-e": environment} if environment else {}
+
+
 def _lacking(verb: str, options: str) -> tuple[str, ...]:
     """Returns the options that a suggested command needs. A command with `-f` names its site itself."""
     if verb in WITHOUT_SITE or " -f " in options:

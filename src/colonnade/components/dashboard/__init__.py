@@ -23,6 +23,7 @@ from colonnade.model.passwords import hashed
 from colonnade.model.probe import Probe, unit_probe
 from colonnade.model.resources import Directory, File, Package, Resource, Unit, User
 from colonnade.model.site import Role, Server, Site, host_port
+from colonnade.model.suggested_commands import environment_options
 
 PORT = 9180
 USER = "colonnade-dashboard"
@@ -60,7 +61,7 @@ def shared(layout: Layout) -> SiteSettings:
     }
     return {
         "host": options.host or "",
-        "command_options": {"-e": site.environment} if site.environment else {},
+        "command_options": environment_options(site.environment),
         "outline": as_json(make_outline(site, discover().values(), one_server_warning(site))),
         "units": layout.monitored_units,
         "users": users,

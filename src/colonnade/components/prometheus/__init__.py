@@ -7,6 +7,7 @@ from functools import cache, lru_cache
 
 from colonnade.components.forwarding.api import remote_write, remote_write_files
 from colonnade.components.prometheus.alerts import alerts
+from colonnade.components.prometheus.annotations import Annotator
 from colonnade.components.prometheus.configuration import RULES_DIRECTORY, configuration
 from colonnade.components.prometheus.options import PrometheusOptions
 from colonnade.components.prometheus.rules import rule_groups
@@ -49,13 +50,16 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
 
 
 def rules(layout: Layout) -> str:
-    return _rules_file(layout.rules, layout.site.option(PrometheusOptions).runbooks, layout.scrape_seconds)
+    site = layout.site
+    partner_environment = site.partner.environment if site.partner else None
+    annotator = Annotator(site.option(PrometheusOptions).runbooks, site.environment, partner_environment)
+    return _rules_file(layout.rules, annotator, layout.scrape_seconds)
 
 
 @lru_cache(maxsize=16)
-def _rules_file(rules: tuple[Rule, ...], runbooks: str, scrape_seconds: int) -> str:
+def _rules_file(rules: tuple[Rule, ...], annotator: Annotator, scrape_seconds: int) -> str:
     """The same on every monitor, and mostly the same after a change of the site."""
-    return as_yaml({"groups": rule_groups(rules, runbooks, scrape_seconds)})
+    return as_yaml({"groups": rule_groups(rules, annotator, scrape_seconds)})
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:

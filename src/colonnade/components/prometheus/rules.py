@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterable
 from dataclasses import replace
-from functools import cache
-from pathlib import Path
 from typing import Any
 
+from colonnade.components.prometheus.annotations import Annotator
 from colonnade.components.shared.lost_server import SITE_WARNINGS
 from colonnade.model.rules import OLDER_SCRAPE_SECONDS, SCRAPE_SECONDS, AlertRule, Recording, Rule, Severity
 
@@ -16,8 +14,6 @@ from colonnade.model.rules import OLDER_SCRAPE_SECONDS, SCRAPE_SECONDS, AlertRul
 SLOW_MINUTES = 5
 SECONDS = {"s": 1, "m": 60, "h": 3600}
 LOST = 'ALERTS{alertname="ServerDown",alertstate="firing"}'
-# scripts/reference writes it from docs/runbooks, which an installed colonnade does not have.
-STEPS = Path(__file__).with_name("runbook_steps.json")
 # These alerts wait to outlast a scrape, so they wait less on a site that keeps the older interval.
 OLDER_WAITS = {
     "AddressHeldTwice": "20s",
@@ -33,7 +29,9 @@ OLDER_WAITS = {
 }
 
 
-def rule_groups(rules: Iterable[Rule], runbooks: str, scrape_seconds: int = SCRAPE_SECONDS) -> list[dict[str, Any]]:
+def rule_groups(
+    rules: Iterable[Rule], annotator: Annotator, scrape_seconds: int = SCRAPE_SECONDS
+) -> list[dict[str, Any]]:
     """Recordings first, since a group is evaluated in order; then the urgent alerts, each tier's, and the slow."""
     all_rules = tuple(rules)
     alerts = [rule for rule in all_rules if isinstance(rule, AlertRule)]
@@ -42,12 +40,12 @@ def rule_groups(rules: Iterable[Rule], runbooks: str, scrape_seconds: int = SCRA
     tiers: dict[str, list[dict[str, Any]]] = {}
     for rule in alerts:
         if not (_is_urgent(rule) or _is_slow(rule)):
-            tiers.setdefault(rule.tier, []).append(_alert(_unless_lost(rule), runbooks))
+            tiers.setdefault(rule.tier, []).append(_alert(_unless_lost(rule), annotator))
     # The first evaluation can come a minute later, so they wait a minute less.
-    slow = [_alert(replace(rule, for_=f"{_minutes(rule.for_) - 1}m"), runbooks) for rule in alerts if _is_slow(rule)]
+    slow = [_alert(replace(rule, for_=f"{_minutes(rule.for_) - 1}m"), annotator) for rule in alerts if _is_slow(rule)]
     return [
         {"name": "recorded", "rules": [_recording(rule) for rule in all_rules if isinstance(rule, Recording)]},
-        {"name": "urgent", "rules": [_alert(rule, runbooks) for rule in alerts if _is_urgent(rule)]},
+        {"name": "urgent", "rules": [_alert(rule, annotator) for rule in alerts if _is_urgent(rule)]},
         *({"name": tier, "interval": f"{scrape_seconds}s", "rules": members} for tier, members in tiers.items()),
         {"name": "slow", "interval": "1m", "rules": slow},
     ]
@@ -80,30 +78,12 @@ def _recording(rule: Recording) -> dict[str, Any]:
     return {"record": rule.name, "expr": rule.expr, **labels}
 
 
-def _alert(rule: AlertRule, runbooks: str) -> dict[str, Any]:
+def _alert(rule: AlertRule, annotator: Annotator) -> dict[str, Any]:
     return {
         "alert": rule.name,
         "expr": rule.expr,
         "for": rule.for_,
         **({"keep_firing_for": rule.keep_firing_for} if rule.keep_firing_for else {}),
         "labels": {"severity": str(rule.severity), "tier": rule.tier, **dict(rule.labels)},
-        "annotations": {
-            "summary": rule.summary,
-            "description": rule.description,
-            **runbook_annotations(rule.name, runbooks),
-        },
+        "annotations": annotator.annotations(rule),
     }
-
-
-def runbook_annotations(alert: str, runbooks: str) -> dict[str, str]:
-    """The runbook's address. Nobody can open a relative one from a mail, so then the alert has the steps too."""
-    link = {"runbook_url": f"{runbooks}/{alert}.md"}
-    if runbooks.startswith(("https://", "http://")) or alert not in _steps():
-        return link
-    return {**link, "steps": "\n".join(_steps()[alert])}
-
-
-@cache
-def _steps() -> dict[str, list[str]]:
-    steps: dict[str, list[str]] = json.loads(STEPS.read_text(encoding="utf-8"))
-    return steps
