@@ -12,6 +12,7 @@ import time
 import urllib.error
 import urllib.request
 from collections.abc import Iterator
+from datetime import datetime
 from pathlib import Path
 
 import pytest
@@ -170,12 +171,14 @@ def test_a_job_runs_once_for_each_point_and_through_the_loss_of_a_server(pair: L
     until(lambda: len(runs(pair, "often", begin)) > 3, "nobody runs it any more", 240)
     pair.lab("start", "c")
     pair.await_verdict()
-    points = [row["point"] for row in runs(pair, "often", begin)]
+    # The job goes on while the record and the logs are read, so both count only up to this moment.
+    end = time.time()
+    points = [row["point"] for row in runs(pair, "often", begin) if row["point"] <= end]
     assert len(points) == len(set(points))
     ran = [line for line in lines(pair, "--app", "web", "--since", "6min") if line["message"].startswith("ran on ")]
-    since = [line for line in ran if line["time"] >= time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(begin))]
+    meanwhile = [line for line in ran if begin <= datetime.fromisoformat(line["time"]).timestamp() <= end]
     # A run for a point just before the beginning may have spoken after it.
-    assert len(since) <= len(points) + 1
+    assert 3 <= len(meanwhile) <= len(points) + 1
 
 
 RUNS = """
