@@ -8,13 +8,13 @@ import re
 import shutil
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from functools import cached_property, lru_cache
 from itertools import chain, repeat
 from pathlib import Path
 from time import monotonic, sleep
-from typing import Any
+from typing import Any, TypeVar
 
 from colonnade.cli.common.session import Session, open_session
 from colonnade.cli.lab import spec_of
@@ -25,6 +25,7 @@ from colonnade.spec.environments import LAB
 from colonnade.spec.lab_network import LabNetwork, lab_network
 from tests.lab.connections import Connections, complete
 
+T = TypeVar("T")
 EXAMPLES = Path(__file__).parents[2] / "examples"
 COMMAND = str(Path(sys.executable).with_name("colonnade"))
 # Patroni's floor for a lost server is 26 s; a rejoin, a re-synchronization and two slow cores come on top.
@@ -82,11 +83,22 @@ class LabSite:
 
     def await_verdict(self, verdict: str = "serving", within: float = PATIENCE) -> dict[str, Any]:
         """Looks until the site says so; fails with its reasons."""
-        deadline, pauses = monotonic() + within, _pauses()
-        while (seen := self.status())["verdict"] != verdict:
-            assert monotonic() < deadline, f"still {seen['verdict']} after {within:.0f} s: {seen['reasons']}"
-            sleep(next(pauses))
+        seen = _look_until(self.status, lambda seen: seen["verdict"] == verdict, within)
+        assert seen["verdict"] == verdict, f"still {seen['verdict']} after {within:.0f} s: {seen['reasons']}"
         return seen
+
+    def answered_status(self) -> dict[str, Any]:
+        """Returns the first status in which all probes have answered. On a busy computer some probes are late."""
+        return _look_until(self.status, _is_answered)
+
+    def printed_status(self) -> dict[str, Any]:
+        """Returns the same through the command, which must end with 0."""
+        done = _look_until(
+            lambda: self.run("status", "-e", "lab", "-o", "json", check=False),
+            lambda done: not done.stdout or _is_answered(json.loads(done.stdout)),
+        )
+        assert done.returncode == 0, f"status: {done.returncode}\n{done.stdout}\n{done.stderr}"
+        return json.loads(done.stdout)
 
     @cached_property
     def addresses(self) -> list[str]:
@@ -99,11 +111,9 @@ class LabSite:
 
     def primary(self, component: str) -> str:
         """The server that has it now. A busy one may not say so at the first look."""
-        deadline, pauses = monotonic() + PATIENCE, _pauses()
-        while not (name := (seen := self.status())["primary"][component]):
-            assert monotonic() < deadline, f"{component} has no primary: {seen['reasons']}"
-            sleep(next(pauses))
-        return str(name)
+        seen = _look_until(self.status, lambda seen: bool(seen["primary"][component]))
+        assert seen["primary"][component], f"{component} has no primary: {seen['reasons']}"
+        return str(seen["primary"][component])
 
     def holder(self) -> str:
         """The load balancer that has the first virtual address."""
@@ -115,6 +125,18 @@ class LabSite:
         if server in session.site.by_name:
             return session.site.by_name[server].address
         return dict(spec_of(session).machines)[server]
+
+
+def _is_answered(status: dict[str, Any]) -> bool:
+    return all(reading["status"] != "unknown" for readings in status["servers"].values() for reading in readings)
+
+
+def _look_until(look: Callable[[], T], is_wanted: Callable[[T], bool], within: float = PATIENCE) -> T:
+    """Returns the first look that is as wanted, or the last look of that time."""
+    deadline, pauses = monotonic() + within, _pauses()
+    while not is_wanted(seen := look()) and monotonic() < deadline:
+        sleep(next(pauses))
+    return seen
 
 
 def _pauses() -> Iterator[float]:

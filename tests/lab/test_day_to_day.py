@@ -214,10 +214,11 @@ def test_a_job_by_hand_is_refused_while_it_runs(pair: LabSite) -> None:
 
 
 def test_a_process_does_its_work_and_is_seen(pair: LabSite) -> None:
-    status = pair.status()
-    names = {r["name"]: r["status"] for seen in status["servers"].values() for r in seen if r["component"] == "app"}
-    assert names["colonnade-notes-count@1.service"] == "ok"
-    assert names["colonnade-notes-tidy.timer"] == "ok"
+    servers = pair.answered_status()["servers"]
+    for server in ("a", "b", "c"):
+        readings = {reading["name"]: reading for reading in servers[server]}
+        for unit in ("colonnade-notes-count@1.service", "colonnade-notes-tidy.timer"):
+            assert readings[unit]["status"] == "ok", (server, readings[unit])
 
 
 SESSION = """
@@ -236,7 +237,7 @@ def in_session(site: LabSite, app: str, server: str, *value: str) -> str:
 
 def test_both_apps_keep_their_sessions_when_a_cache_server_is_lost(pair: LabSite) -> None:
     """Each has a cache of its own: the same key is another one."""
-    lost = pair.status()["caches"]["web"]
+    lost = pair.answered_status()["caches"]["web"]
     other = next(server for server in ("a", "b", "c") if server != lost)
     for app in ("web", "notes"):
         assert in_session(pair, app, other, f"of {app}") == f"of {app}"

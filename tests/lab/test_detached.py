@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import shutil
 import time
 from collections.abc import Iterator
@@ -85,7 +84,7 @@ def detach(site: LabSite, app: str, *command: str, status: int = 0) -> str:
 
 
 def listed(site: LabSite, name: str) -> dict:
-    document = json.loads(site.run("status", "-e", "lab", "-o", "json").stdout)
+    document = site.printed_status()
     return next(command for command in document["detached"] if command["name"] == name)
 
 

@@ -164,7 +164,7 @@ def test_an_app_changes_from_asgi_to_a_command_and_back(streams: LabSite) -> Non
         for text in (before.replace(asgi, command), before):
             streams.spec.write_text(text)
             streams.run("apply", "-e", "lab", "--yes")
-            status = streams.status()
+            status = streams.answered_status()
             assert status["verdict"] == "serving", status["reasons"]
             streams.run("deploy", "-e", "lab", "--app", "other")
             # The release before it has another runtime.

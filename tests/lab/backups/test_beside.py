@@ -17,7 +17,7 @@ def test_both_servers_have_a_backup_from_the_start(site: LabSite) -> None:
     listed = site.run("backup", "list", "-e", "lab").stdout
     assert {line.split()[3] for line in listed.splitlines()[1:-1]} == {"a", "b"}
     assert "can be restored to any second since" in listed
-    assert site.status()["backups"]["since"]
+    assert site.answered_status()["backups"]["since"]
 
 
 def test_deleted_rows_are_in_the_copy(site: LabSite) -> None:
@@ -37,4 +37,4 @@ def test_deleted_rows_are_in_the_copy(site: LabSite) -> None:
 
 def test_a_backup_is_restored_as_a_test(site: LabSite) -> None:
     assert site.run("backup", "verify", "-e", "lab").stdout.startswith("restored in ")
-    assert site.status()["backups"]["verified"]["recovery_seconds"] > 0
+    assert site.answered_status()["backups"]["verified"]["recovery_seconds"] > 0

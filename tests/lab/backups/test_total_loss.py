@@ -64,7 +64,7 @@ def test_the_site_comes_back_from_the_bucket_alone(site: LabSite, bucket: LabBuc
     note = site.spec.parent.parent / "guestbook" / "note.txt"
     note.write_text("only in the release that was live")
     site.run("deploy", "-e", "lab")
-    (release,) = site.status()["releases"]
+    (release,) = site.answered_status()["releases"]
     ask(site, "CREATE EXTENSION hstore VERSION '1.4'", "--admin")
     before_loss, earlier = ask(site, "SELECT clock_timestamp()"), keys(site)
     with traffic(site) as running:
@@ -85,7 +85,7 @@ def test_the_site_comes_back_from_the_bucket_alone(site: LabSite, bucket: LabBuc
     assert "The archive ends at " in said and "warning: new writes cannot be restored" not in said
     assert "The last restored commit is from " in said
     assert written <= keys(site)
-    assert list(site.status()["releases"]) == [release]
+    assert list(site.answered_status()["releases"]) == [release]
     site.await_verdict()
 
     site.run("backup", "verify", "-e", "lab")

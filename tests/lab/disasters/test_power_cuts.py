@@ -31,7 +31,7 @@ def test_what_apply_deploy_and_maintenance_have_reported_is_on_the_disk(site: La
     site.run("apply", "-e", "lab", "--yes")
     (site.spec.parent.parent / "guestbook" / "static" / "new.txt").write_text("new")
     site.run("deploy", "-e", "lab")
-    (release,) = site.status()["releases"]
+    (release,) = site.answered_status()["releases"]
     site.run("maintenance", "on", "-e", "lab")
     on(site, "a", "echo text >/root/not-flushed")
     at_once(site, lab.stop, *"abc")

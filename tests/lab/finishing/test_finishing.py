@@ -55,7 +55,8 @@ def is_running(shop, task):
 
 
 def old_copies(shop):
-    return {copy["unit"].removeprefix("colonnade-").partition("@")[0] for copy in shop.site.status()["old_copies"]}
+    copies = shop.site.answered_status()["old_copies"]
+    return {copy["unit"].removeprefix("colonnade-").partition("@")[0] for copy in copies}
 
 
 def start_jobs(shop, log):

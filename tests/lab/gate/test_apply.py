@@ -64,6 +64,6 @@ def test_a_wrong_host_key_is_refused(guestbook: LabSite) -> None:
 
 def test_status_prints_that_the_site_serves(guestbook: LabSite) -> None:
     """All other tests read the status without the command."""
-    printed = json.loads(guestbook.run("status", "-e", "lab", "-o", "json").stdout)
+    printed = guestbook.printed_status()
     assert (printed["verdict"], printed["addresses"]) == ("serving", guestbook.addresses), printed["reasons"]
-    assert printed["primary"] == guestbook.status()["primary"]
+    assert printed["primary"] == guestbook.answered_status()["primary"]

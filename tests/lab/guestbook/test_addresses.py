@@ -23,8 +23,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(300)]
 
 def test_connections_outlive_the_move_of_their_address(guestbook: LabSite) -> None:
     """Handed over by a drain, and taken back by its owner."""
-    guestbook.await_verdict()
-    address, (owner,) = next(iter(guestbook.status()["holders"].items()))
+    address, (owner,) = next(iter(guestbook.await_verdict()["holders"].items()))
     (heir,) = {"lb1", "lb2"} - {owner}
     with waiting_visitors(guestbook, address, owner) as visitors, connected(guestbook, address) as connection:
         drained = ThreadPoolExecutor(1).submit(guestbook.run, "drain", owner, "-e", "lab")

@@ -102,8 +102,7 @@ def test_on_a_site_that_is_well_every_operation_succeeds(guestbook: LabSite) -> 
 
 def test_a_killed_primary_leaves_some_results_unknown_and_loses_nothing(guestbook: LabSite) -> None:
     """Its standbys' receivers stand still for a moment, so that commits are surely waiting when it dies."""
-    guestbook.await_verdict()
-    victim = str(guestbook.status()["primary"]["patroni"])
+    victim = str(guestbook.await_verdict()["primary"]["patroni"])
     standbys = [name for name in ("db1", "db2", "db3") if name != victim]
 
     async def on_each(servers: list[str], command: str) -> None:

@@ -58,7 +58,7 @@ def test_a_drained_database_hands_over_and_is_not_promoted_until_it_is_brought_b
     make_primary(scaling, "s3")
     scaling.run("drain", "s3", "-e", "lab")
     try:
-        seen = scaling.status()
+        seen = scaling.answered_status()
         primary = seen["primary"]["patroni"]
         other = {"s1": "s2", "s2": "s1"}[primary]
         assert (seen["drained"], seen["tiers"]["database"]["alive"]) == (["s3"], 3)
@@ -90,7 +90,7 @@ def role(site: LabSite, asked: str, member: str) -> str:
 
 def test_maintenance(scaling: LabSite) -> None:
     """Asked from s3, which is no trusted network as this computer is."""
-    address = json.loads(scaling.run("status", "-e", "lab", "-o", "json").stdout)["addresses"][0].rstrip("/")
+    address = scaling.printed_status()["addresses"][0].rstrip("/")
     ask = f"curl -sk -o /dev/null -w '%{{http_code}}' {address}"
     scaling.run("maintenance", "on", "-e", "lab")
     try:

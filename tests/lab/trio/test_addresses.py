@@ -16,8 +16,7 @@ BALANCERS = frozenset("abc")
 
 
 def test_connections_at_two_former_holders_both_go_on(trio: LabSite) -> None:
-    trio.await_verdict()
-    address, (first,) = next(iter(trio.status()["holders"].items()))
+    address, (first,) = next(iter(trio.await_verdict()["holders"].items()))
     try:
         with connected(trio, address) as at_first:
             second = hand_over(trio, address, first)

@@ -100,7 +100,7 @@ def test_files_travel_in_and_out(with_uploads: LabSite, tmp_path: Path) -> None:
     assert "0 were sent" in site.run("uploads", "import", "-e", "lab", str(old)).stdout
     site.run("uploads", "export", "-e", "lab", str(back))
     assert (back / "2025/299.jpg").read_bytes() == uploader.content("in-299")
-    assert json.loads(site.run("status", "-e", "lab", "-o", "json").stdout)["uploads"]["web"].endswith("of 1 GB used")
+    assert site.printed_status()["uploads"]["web"].endswith("of 1 GB used")
 
 
 def test_monitors_know_each_app_servers_cache(with_uploads: LabSite) -> None:
