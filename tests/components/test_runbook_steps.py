@@ -60,4 +60,12 @@ def test_a_standbys_alerts_tell_the_two_sites_apart(own, partner, takeover, back
     alerts = annotations(in_environments(own, partner))
     assert f"`colonnade {takeover}`" in alerts["PartnerDown"]["steps"]
     assert f"`colonnade {backups}`" in alerts["StandbyBehind"]["steps"]
-    assert ("`colonnade stand-by`" in alerts["NoStandby"]["steps"]) == (own is None)
+    assert (f"`colonnade stand-by -e {own}`" if own else "`colonnade stand-by`") in alerts["NoStandby"]["steps"]
+
+
+def test_an_alert_aims_only_commands_that_read_at_the_partner():
+    """A standby's runbook that forgets `-e standby` would aim its command at the site that serves."""
+    alerts = annotations(in_environments("lab-paris", "lab"))
+    texts = " ".join(text for alert in alerts.values() for text in alert.values())
+    at_partner = set(re.findall(r"`colonnade ([^`]*?) -e lab[ `]", texts))
+    assert at_partner == {"status", "plan", "backup list"}
