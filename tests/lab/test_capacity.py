@@ -62,7 +62,7 @@ def test_it_names_the_app_and_carries_less_after_a_crash(site: LabSite) -> None:
     assert 0 < reduced["rate"] < whole["rate"]
     assert (whole["bottleneck"]["tier"], whole["bottleneck"]["scale"]) == ("app", "colonnade scale all=4")
     assert quota.cores_of(spec_of(site.session).named(reduced["without"])) == CORES
-    assert site.answered_status()["verdict"] == "serving"
+    assert site.status()["verdict"] == "serving"
 
 
 async def hold_as_drill(site, rate):
@@ -101,4 +101,4 @@ def test_in_production_the_server_is_drained_and_comes_back(site: LabSite, monke
     print(*lines, capacity.sentence, sep="\n")
     assert capacity.reduced and capacity.reduced.rate and not capacity.error
     assert f"{capacity.reduced.without}: it is drained" in lines
-    assert site.answered_status()["verdict"] == "serving"
+    assert site.status()["verdict"] == "serving"
