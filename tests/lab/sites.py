@@ -88,14 +88,14 @@ class LabSite:
         return seen
 
     def answered_status(self) -> dict[str, Any]:
-        """Returns the first status in which all probes have answered. On a busy computer some probes are late."""
-        return _look_until(self.status, _is_answered)
+        """Returns the first status in which no probe is late, as some can be on a busy computer."""
+        return _look_until(self.status, _has_no_late_probe)
 
     def printed_status(self) -> dict[str, Any]:
         """Returns the same through the command, which must end with 0."""
         done = _look_until(
             lambda: self.run("status", "-e", "lab", "-o", "json", check=False),
-            lambda done: not done.stdout or _is_answered(json.loads(done.stdout)),
+            lambda done: not done.stdout or _has_no_late_probe(json.loads(done.stdout)),
         )
         assert done.returncode == 0, f"status: {done.returncode}\n{done.stdout}\n{done.stderr}"
         return json.loads(done.stdout)
@@ -127,8 +127,10 @@ class LabSite:
         return dict(spec_of(session).machines)[server]
 
 
-def _is_answered(status: dict[str, Any]) -> bool:
-    return all(reading["status"] != "unknown" for readings in status["servers"].values() for reading in readings)
+def _has_no_late_probe(status: dict[str, Any]) -> bool:
+    """An unreachable server and an unreadable answer are unknown too, and are no reason to look again."""
+    readings = chain.from_iterable(status["servers"].values())
+    return not any(reading["text"].endswith("answer in time") for reading in readings)
 
 
 def _look_until(look: Callable[[], T], is_wanted: Callable[[T], bool], within: float = PATIENCE) -> T:
