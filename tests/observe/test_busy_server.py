@@ -6,6 +6,7 @@ import asyncio
 import json
 import socket
 from dataclasses import replace
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
@@ -29,7 +30,7 @@ PAGE = (Reading("outside", SITE.addresses[0], Status.OK, "200 in 310 ms", ProbeF
 @pytest.mark.parametrize(("timeout", "status"), [(60, Status.UNKNOWN), (3600, Status.OK)])
 def test_a_longer_timeout_of_ssh_lets_probes_answer_later(monkeypatch, timeout, status):
     async def late(*_, **__):
-        await asyncio.sleep(0.2)
+        await asyncio.sleep(0.4)
         return [(0, "")]
 
     monkeypatch.setattr(run_probes, "ask", late)
@@ -38,6 +39,16 @@ def test_a_longer_timeout_of_ssh_lets_probes_answer_later(monkeypatch, timeout, 
     probe = Probe("base", "anything", "true", by_exit_code)
     (reading,) = asyncio.run(run_probes.readings(None, (probe,), Access(timeout=timeout).patience))
     assert reading.status is status
+
+
+def test_the_answer_is_awaited_until_the_last_probe_has_had_its_turn_and_its_time(monkeypatch):
+    wait_at_most = AsyncMock(return_value=[])
+    monkeypatch.setattr(run_probes, "ask", Mock())
+    monkeypatch.setattr(run_probes, "wait_at_most", wait_at_most)
+    monkeypatch.setattr(run_probes, "ANSWER_SECONDS", 0)
+    asyncio.run(run_probes.readings(None, (), patience=1))
+    _, limit = wait_at_most.call_args.args
+    assert limit == 7.5
 
 
 @pytest.mark.parametrize(("at", "offset"), [(108, 0), (113, 3), (97, -3)])

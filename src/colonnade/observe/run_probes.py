@@ -13,12 +13,12 @@ from colonnade.model.probe import CURL_TIMED_OUT, NO_ANSWER, TIMED_OUT, Output, 
 from colonnade.model.site import Server
 from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.patroni_probe import is_question, run_with_patroni
-from colonnade.onhost.steps.probe import run_commands
+from colonnade.onhost.steps.probe import LAST_START, run_probe_commands
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
-# One probe's time on the server, and what the whole answer may take beyond it.
+# One probe's time on the server, and what the whole answer may take beyond the last probe's end.
 PROBE_SECONDS = 3.0
 ANSWER_SECONDS = 8.0
 
@@ -65,10 +65,11 @@ async def run_probes_in_batches(layout: Layout, fleet: Fleet, size: int) -> Read
 
 async def readings(remote: Remote, probes: tuple[Probe, ...], patience: float) -> tuple[Reading, ...]:
     commands, seconds = [probe.command for probe in probes], PROBE_SECONDS * patience
-    step = run_with_patroni if any(map(is_question, commands)) else run_commands
+    step = run_with_patroni if any(map(is_question, commands)) else run_probe_commands
+    last_end = LAST_START * seconds + seconds
     try:
         answer = await wait_at_most(
-            ask(remote, step, commands=commands, timeout=seconds), seconds + ANSWER_SECONDS * patience
+            ask(remote, step, commands=commands, timeout=seconds), last_end + ANSWER_SECONDS * patience
         )
     except TimeoutError:
         return tuple(_late(probe) for probe in probes)

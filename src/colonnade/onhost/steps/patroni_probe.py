@@ -13,7 +13,7 @@ from time import monotonic
 
 from colonnade.onhost.lib.commands import shell
 from colonnade.onhost.lib.patroni import ask_patroni
-from colonnade.onhost.steps.probe import run_commands
+from colonnade.onhost.steps.probe import run_probe_commands
 
 PREFIX = "ask-patroni "
 # Exit statuses. LATE is curl's, which other probes have too. 124 means that the whole probe has taken too long.
@@ -34,7 +34,7 @@ def is_question(command: str) -> bool:
 
 def run_with_patroni(commands: Sequence[str], timeout: float) -> list[tuple[int, str]]:
     """Returns the exit status and output of each question and each shell command."""
-    return run_commands(commands, timeout, run=_answer)
+    return run_probe_commands(commands, timeout, run=_answer)
 
 
 def _answer(command: str, timeout: float) -> tuple[int, str]:

@@ -1,10 +1,12 @@
-"""Runs the probes of one server side by side: one round trip, as long as its slowest probe."""
+"""Runs the probes of one server side by side, in one round trip."""
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Callable, Sequence
 from threading import Semaphore, Thread
+from time import monotonic
 
 from colonnade.onhost.lib.commands import shell
 
@@ -12,19 +14,33 @@ IS_ACTIVE = re.compile(r"systemctl is-active ([\w@.-]+)")
 # The states for which `systemctl is-active` ends with 0, and its exit status for the others.
 ACTIVE, NOT_ACTIVE = ("active", "reloading", "refreshing"), 3
 Run = Callable[[str, float], tuple[int, str]]
+# A server with three apps has forty probes. Started together, they starve systemd, for which many of them wait.
+PROBES_AT_ONCE = max(4, 2 * (os.cpu_count() or 1))
+# The last probe starts within this many times a probe's timeout, also if the earlier probes hang.
+LAST_START = 1.5
+
+
+def run_probe_commands(commands: Sequence[str], timeout: float, run: Run = shell) -> list[tuple[int, str]]:
+    """Returns the exit status and output of each probe. A probe's time begins with its turn."""
+    return run_commands(commands, timeout, PROBES_AT_ONCE, start_within=LAST_START * timeout, run=run)
 
 
 def run_commands(
-    commands: Sequence[str], timeout: float, at_once: int | None = None, run: Run = shell
+    commands: Sequence[str],
+    timeout: float,
+    at_once: int | None = None,
+    start_within: float | None = None,
+    run: Run = shell,
 ) -> list[tuple[int, str]]:
-    """Returns the exit status and output of each command. `at_once` limits how many run at the same time.
+    """Returns the exit status and output of each command.
 
+    `at_once` limits how many run at the same time. After `start_within` seconds, all remaining commands start.
     One systemctl answers all commands that only ask whether a unit is active.
     """
     units = {command: match[1] for command in commands if (match := IS_ACTIVE.fullmatch(command))}
     all_units = [f"systemctl is-active {' '.join(units.values())}"] if units else []
     others = [command for command in commands if command not in units]
-    outputs = _side_by_side([*all_units, *others], timeout, at_once, run)
+    outputs = _side_by_side([*all_units, *others], timeout, at_once, start_within, run)
     if units:
         outputs |= zip(units, _of_each_unit(*outputs[all_units[0]], len(units)), strict=True)
     return [outputs[command] for command in commands]
@@ -38,7 +54,9 @@ def _of_each_unit(code: int, text: str, count: int) -> list[tuple[int, str]]:
     return [(0 if state in ACTIVE else NOT_ACTIVE, f"{state}\n") for state in states]
 
 
-def _side_by_side(commands: Sequence[str], timeout: float, at_once: int | None, run: Run) -> dict[str, tuple[int, str]]:
+def _side_by_side(
+    commands: Sequence[str], timeout: float, at_once: int | None, start_within: float | None, run: Run
+) -> dict[str, tuple[int, str]]:
     """Uses plain threads, because importing concurrent.futures costs as much as three probes."""
     outputs: dict[str, tuple[int, str]] = {}
     errors: list[Exception] = []
@@ -46,13 +64,17 @@ def _side_by_side(commands: Sequence[str], timeout: float, at_once: int | None, 
 
     def run_command(command: str) -> None:
         try:
-            with turns:
-                outputs[command] = run(command, timeout)
+            outputs[command] = run(command, timeout)
         except Exception as error:
             errors.append(error)
+        finally:
+            turns.release()
 
     threads = [Thread(target=run_command, args=(command,)) for command in commands]
+    began = monotonic()
     for thread in threads:
+        time_left = None if start_within is None else max(0, began + start_within - monotonic())
+        turns.acquire(timeout=time_left)
         thread.start()
     for thread in threads:
         thread.join()
