@@ -31,8 +31,6 @@ from tests.apply.machine import Machine
 from tests.golden.test_accepted import BEFORE, CONTAINER, root  # noqa: F401
 from tests.sites import GOLDEN, VAULT, design_of
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
-
 SEED, TEXTS = os.environ.get("COLONNADE_TEST_SEED", "1"), int(os.environ.get("COLONNADE_TEST_TEXTS", "2"))
 PIECES = (
     *" \t\n\r\"'`\\#;$%&|<>(){}[]*?!~=:,@+^/._-0\u00e9\u00a0\u2028",
@@ -60,11 +58,15 @@ CONTEXTS = {
     "apps.web.wsgi": "apps.web.command = false",
     **{f"apps.web.{key}": IMAGE for key in ("target", "build_args", "build_secrets", "entrypoint", "writable")},
     "apps.web.database": 'apps.web.database = { extensions = ["vector"], locale = "en-US" }',
+    "apps.web.database.readers": f'apps.web.database.readers.web.ssh_key = "{DEPLOY_KEY}"',
     "apps.web.deploy_keys": f'apps.web.deploy_keys = ["{DEPLOY_KEY}"]',
+    "apps.web.long_requests": "apps.web.limit_requests = true",
+    "apps.web.processes.web.health": 'apps.web.processes.web.command = "work"',
     "apps.web.processes.web.servers": 'apps.web.processes.web.command = "work"',
     "apps.web.drill": 'apps.web.drill = { write = "/new", body = "{\\"key\\": \\"{key}\\"}" }',
     "apps.web.jobs": 'apps.web.jobs.web = { command = "tidy", at = "Mon..Fri *-*-1/2 03:00 Europe/Berlin" }',
     "apps.web.uploads": f'apps.web.uploads = {{ path = "media", bucket = "https://s3.example.com/b", {BUCKET} }}',
+    "apps.web.uploads.public": 'apps.web.uploads.url = "/media/"',
     "backups": f'backups = {{ bucket = "shop-backups", {BUCKET} }}',
     "balance": f'ssh.allow = {NETWORKS}\nbalance = {{ front = {NETWORKS}, trusted = {NETWORKS}, client = "X-IP" }}',
     "certificates": f'certificates = {{ {ACME}, eab = {{ id = "kid", key = "EAB" }} }}',
@@ -151,9 +153,8 @@ def steps_of(folder: Path, spec: dict[str, Any]) -> list[Step]:
     return []
 
 
-def cases(folder: Path) -> Iterator[tuple[str, list[Step]]]:
-    """One piece after the other goes into an ordinary value, and stays there if the spec still loads."""
-    yield "the base", steps_of(folder, tomllib.loads(BASE))
+def ordinary_values(folder: Path) -> Iterator[tuple[str, Keys, dict[str, Any], str | None]]:
+    """Yields each key's name and path, a spec with what the key needs, and a value that this spec accepts."""
     for keys, sample in string_keys(bare_schema()):
         name, spec = ".".join(map(str, keys)), tomllib.loads(BASE)
         if name.startswith(WITHOUT_DAEMON):
@@ -165,8 +166,13 @@ def cases(folder: Path) -> Iterator[tuple[str, list[Step]]]:
             stated = stated.get(key) if isinstance(stated, dict) else stated[0] if isinstance(stated, list) else stated
         candidates = (text for text in (stated, sample, "a", "/a", "1G") if isinstance(text, str) and text)
         ordinary = next((text for text in candidates if site_of(folder, merged(spec, nested(keys, text)))), None)
-        if not ordinary and not name.startswith(UNREACHED):
-            yield f"{name}, which needs an ordinary value in CONTEXTS", []
+        yield name, keys, spec, ordinary
+
+
+def cases(folder: Path) -> Iterator[tuple[str, list[Step]]]:
+    """One piece after the other goes into an ordinary value, and stays there if the spec still loads."""
+    yield "the base", steps_of(folder, tomllib.loads(BASE))
+    for name, keys, spec, ordinary in ordinary_values(folder):
         chance = random.Random(f"{SEED} {name}")
         for _ in range(TEXTS if ordinary else 0):
             text = str(ordinary)
@@ -178,13 +184,26 @@ def cases(folder: Path) -> Iterator[tuple[str, list[Step]]]:
                 yield f"{name} = {text!r}", steps
 
 
-def test_what_check_accepts_the_daemons_accept(root: Path, tmp_path: Path) -> None:  # noqa: F811
-    project, payloads = tmp_path / "project", tmp_path / "payloads"
-    for folder in (project / "static", payloads):
-        folder.mkdir(parents=True)
+@pytest.fixture
+def project(tmp_path: Path) -> Path:
+    folder = tmp_path / "project"
+    (folder / "static").mkdir(parents=True)
     for name in ("Dockerfile", "maintenance.html"):
-        (project / name).write_text("FROM scratch\n")
-    shutil.copy(GOLDEN / "test-only-ca.pem", project / "ca.pem")
+        (folder / name).write_text("FROM scratch\n")
+    shutil.copy(GOLDEN / "test-only-ca.pem", folder / "ca.pem")
+    return folder
+
+
+def test_every_key_has_an_ordinary_value(project: Path) -> None:
+    refused = [name for name, _, _, ordinary in ordinary_values(project) if not ordinary]
+    assert [name for name in refused if not name.startswith(UNREACHED)] == [], "add what these keys need to CONTEXTS"
+
+
+@pytest.mark.lab
+@pytest.mark.timeout(1200)
+def test_what_check_accepts_the_daemons_accept(root: Path, project: Path, tmp_path: Path) -> None:  # noqa: F811
+    payloads = tmp_path / "payloads"
+    payloads.mkdir()
     names, present = list[str](), dict[str, Step]()
     for name, steps in cases(project):
         changed = list(changes(steps, present))
@@ -197,7 +216,6 @@ def test_what_check_accepts_the_daemons_accept(root: Path, tmp_path: Path) -> No
     command = [*CONTAINER, f"--directory={root}", f"--bind={payloads}:/payloads", "/bin/sh", "-c", script]
     subprocess.run(command, stdin=subprocess.DEVNULL, env=environment(), check=True)
     failures = [f"{name}: {line}" for rank, name in enumerate(names) for line in complaints(payloads / f"{rank:04}")]
-    failures += [name for name in names if name.endswith("CONTEXTS")]
     assert not failures, "\n".join(failures)
 
 
