@@ -11,19 +11,19 @@ import pytest
 
 from colonnade import lab
 from colonnade.lab.sudo import ANNOUNCEMENT
+from tests.lab import tutorial
 from tests.lab.other_computer.computer import GIT_URL, PROMPT, USER, Computer
-from tests.lab.test_tutorial import APP, MIGRATION, REQUIREMENTS
 from tests.sites import EXAMPLES
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
-FILES = {"shop.py": APP[1], "migrate.py": MIGRATION[1], "requirements.txt": REQUIREMENTS[1]}
 RUNNING_MACHINES = "systemctl list-units --no-legend --no-pager 'colonnade-*.scope'"
 
 
 @pytest.fixture(scope="module")
 def computer(tmp_path_factory):
     computer = Computer(tmp_path_factory.mktemp("computer"))
-    computer.download([*FILES["requirements.txt"].split(), "-r", str(EXAMPLES / "guestbook/requirements.txt")])
+    requirements = tutorial.FILES["requirements.txt"].split()
+    computer.download([*requirements, "-r", str(EXAMPLES / "guestbook/requirements.txt")])
     computer.publish()
     lab.down(computer.spec)
     try:
@@ -38,16 +38,20 @@ def in_shop(computer, commands, status=0):
     return computer.as_user(f"cd shop; {commands}", status)
 
 
+def asks_for_password_once(shown):
+    return re.findall(f"{ANNOUNCEMENT}|{PROMPT}", shown) == [ANNOUNCEMENT, PROMPT]
+
+
 def with_machines(computer, commands, status=0):
     """Runs a command that must announce sudo, and then ask for the password once."""
     shown = in_shop(computer, commands, status)
-    assert re.findall(f"{ANNOUNCEMENT}|{PROMPT}", shown) == [ANNOUNCEMENT, PROMPT]
+    assert asks_for_password_once(shown)
     return shown
 
 
 def test_the_hint_for_missing_packages_can_be_pasted(computer):
     computer.as_user(f"uv tool install --quiet git+{GIT_URL}; mkdir shop")
-    for name, text in FILES.items():
+    for name, text in tutorial.FILES.items():
         in_shop(computer, f"printf %s {shlex.quote(text)} >{name}")
     in_shop(computer, "echo a 203.0.113.2 | colonnade init --servers -")
     in_shop(computer, r"""sed -i '/^\[apps.web\]/a migrate = "python migrate.py"' colonnade.toml""")
@@ -93,10 +97,21 @@ def test_try_deletes_its_machine_without_a_second_password(computer):
     assert computer.as_root(RUNNING_MACHINES) == ""
 
 
-def test_a_site_grows_to_three_servers_despite_dockers_policy(computer):
-    assert "iptables drops forwarded packets" in with_machines(computer, "colonnade lab up")
-    with_machines(computer, "colonnade scale all=3 --yes -e lab")
-    in_shop(computer, "until colonnade status -e lab | grep 'is serving'; do sleep 5; done")
+@pytest.mark.timeout(1500)
+def test_the_tutorial_works_despite_dockers_policy(computer):
+    """Leaves the tutorial's site of three servers to the next tests."""
+    in_shop(computer, "rm colonnade.toml")
+    *steps, removal = tutorial.steps()
+    assert removal.commands == "colonnade lab down\n"
+    missing = []
+    for step in steps:
+        shown = in_shop(computer, f"PATH=~/clone/.venv/bin:$PATH; {{ {step.commands} }} </dev/null", step.status)
+        missing += step.missing_lines(shown)
+        if re.search(r"colonnade (try|lab|scale|drill)", step.commands):
+            assert asks_for_password_once(shown)
+        if step.commands == "colonnade lab up\n":
+            assert "iptables drops forwarded packets" in shown
+    assert missing == []
 
 
 def test_the_page_is_served_after_the_loss_of_the_primarys_server(computer):
@@ -106,8 +121,9 @@ def test_the_page_is_served_after_the_loss_of_the_primarys_server(computer):
     def visitor_number(address):
         curl = "curl -sSf --max-time 30 --retry 20 --retry-delay 2 --retry-all-errors --cacert .colonnade/lab/ca.crt"
         page = in_shop(computer, f"{curl} --connect-to ::{address} https://shop.example.com/")
-        return int(re.findall(r"You are visitor (\d+)", page)[0])
+        return int(re.findall(r"Welcome, visitor (\d+)", page)[0])
 
+    in_shop(computer, "until colonnade status -e lab | grep 'is serving'; do sleep 5; done")
     primary = status()["primary"]["patroni"]
     addresses = dict(re.findall(r"^(\w) +(\S+) +running", with_machines(computer, "colonnade lab ps"), re.MULTILINE))
     before = visitor_number(addresses.pop(primary))
