@@ -10,12 +10,14 @@ import pytest
 from colonnade.cli.output.logs import writer
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role
+from colonnade.model.suggested_commands import Completion
 from colonnade.observe.log_entries import HOLD, Grouping, grouped, last_entries
 from colonnade.observe.log_filter import LogFilter, is_selected, log_readers, parse_filter
 from colonnade.observe.logs import ERROR, INFO, WARNING, Line, Selection
 from colonnade.observe.request_logs import Period, errors_during, failed_attempts
 from tests.sites import designed
 
+IN_LAB = Completion({"-e": "lab"})
 ID = "0ea4cf7c-9f5f-4a2b-8a0e-5ad1c2d3e4f5"
 COMMON = {"id": ID, "client": "203.0.113.9", "method": "GET", "path": "/boom", "status": 500, "app": "web"}
 BALANCER = {**COMMON, "frontend": "https", "server": "web1", "tls": "TLSv1.3", "total_ms": 12, "state": "----"}
@@ -114,16 +116,33 @@ def test_the_level_is_read_from_the_text(message, priority):
 
 def test_a_request_is_one_line_of_text_and_three_of_json(capsys):
     entries = grouped(request_lines())
-    writer("text", ["web1"])(entries, None)
+    writer("text", ["web1"], IN_LAB)(entries, None)
     assert capsys.readouterr().out.partition(" web1 ")[2] == f"request: {READABLE}\n"
-    writer("json", ["web1"])(entries, None)
+    writer("json", ["web1"], IN_LAB)(entries, None)
     messages = [json.loads(row)["message"] for row in capsys.readouterr().out.splitlines()]
     assert messages == [line.message for line in request_lines()]
 
 
 def test_a_visitors_path_forges_no_line(capsys):
-    writer("text", ["web1"])(grouped(request_lines(path="/a\n200 GET /b")), None)
+    writer("text", ["web1"], IN_LAB)(grouped(request_lines(path="/a\n200 GET /b")), None)
     assert capsys.readouterr().out.count("\n") == 1
+
+
+@pytest.mark.parametrize(
+    ("message", "shown"),
+    [
+        ("no majority of etcd answers: colonnade recover", "no majority of etcd answers: colonnade recover -e lab"),
+        ("no room: 2 GB; colonnade restore --end-beside", "no room: 2 GB; colonnade restore -e lab --end-beside"),
+        ("try: colonnade status -e standby", "try: colonnade status -e standby"),
+        ("Started colonnade exec", "Started colonnade exec"),
+    ],
+)
+def test_a_command_that_a_server_suggests_means_its_site_and_json_quotes_it(capsys, message, shown):
+    entries = grouped(printed(message))
+    writer("text", ["web1"], IN_LAB)(entries, None)
+    assert capsys.readouterr().out.endswith(f": {shown}\n")
+    writer("json", ["web1"], IN_LAB)(entries, None)
+    assert json.loads(capsys.readouterr().out)["message"] == message
 
 
 def test_requests_that_share_an_id_or_have_none_stay_apart():

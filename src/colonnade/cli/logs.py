@@ -15,6 +15,7 @@ import typer
 
 from colonnade.cli.common.app_option import selected_app
 from colonnade.cli.common.completion import app_names, server_names
+from colonnade.cli.common.given_options import completion
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.cli.common.typed_time import parse_moment
@@ -92,7 +93,7 @@ def logs(
     """Merge the logs of all servers, sorted by time. Filters search the last hour, unless --since says otherwise."""
     wanted = parse_filter(grep, level, status or [])
     session = open_session(file, environment)
-    write = writer(output, list(session.site.by_name))
+    write = writer(output, list(session.site.by_name), completion())
     begin = parse_moment("--since", since) if since else None
     if begin is None and (wanted or request):
         begin = Ago(BACK)

@@ -4,31 +4,35 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import sys
 from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
 
+from colonnade.model.suggested_commands import Completion
 from colonnade.observe.log_entries import Entry
 from colonnade.observe.logs import ERROR, WARNING, Line
 
 VERSION = 1
 # Of a terminal's sixteen those that can be read on black and on white.
 COLOURS = (36, 32, 35, 34, 33, 96, 92, 95, 94)
+# The programs on servers suggest a command after a colon or a semicolon. Elsewhere a command is a quotation.
+SUGGESTED_COMMAND = re.compile(r"(?<=[:;] )colonnade [^:;\n]+")
 
 Writer = Callable[[Sequence[Entry], int | None], None]
 """Prints entries. JSON has an object for each of their lines, and no more objects than the number."""
 
 
-def writer(output: str, servers: Sequence[str]) -> Writer:
+def writer(output: str, servers: Sequence[str], completion: Completion) -> Writer:
     if output == "json":
         return _write_json
     colours = {name: COLOURS[rank % len(COLOURS)] for rank, name in enumerate(servers)} if _coloured() else {}
     width = max(map(len, servers))
 
     def write_text(entries: Sequence[Entry], _: int | None) -> None:
-        for line in (readable_line(entry) for entry in entries if not entry.is_repeat):
+        for line in (readable_line(entry, completion) for entry in entries if not entry.is_repeat):
             print(as_text(line, width, colours.get(line.server)), flush=True)
 
     return write_text
@@ -40,13 +44,17 @@ def _write_json(entries: Sequence[Entry], most: int | None) -> None:
         print(json.dumps(as_document(line)), flush=True)
 
 
-def readable_line(entry: Entry) -> Line:
-    """Returns the entry as one message. A line break in a request's path begins no line of its own."""
+def readable_line(entry: Entry, completion: Completion) -> Line:
+    """Returns the entry as one message, whose suggested commands mean this site.
+
+    A line break in a request's path begins no line of its own.
+    """
     if entry.records:
         return replace(
             entry.lines[-1], time=entry.time, unit="request", priority=entry.priority, message=visible(entry.text)
         )
-    return replace(entry.lines[0], priority=entry.priority, message=entry.text)
+    message = SUGGESTED_COMMAND.sub(lambda command: completion.in_text(command[0]), entry.text)
+    return replace(entry.lines[0], priority=entry.priority, message=message)
 
 
 def as_document(line: Line) -> dict[str, object]:
