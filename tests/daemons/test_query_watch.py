@@ -22,7 +22,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
 LIMITED = 'path = ".", wsgi = "shop:app", limit_requests = true, timeout = 2'
 APPS = f"""
 apps.pooled = {{ {LIMITED}, prefix = "/pooled" }}
-apps.plain = {{ {LIMITED}, prefix = "/plain", database = {{ pool = "session", connections = 10 }} }}
+apps.plain = {{ {LIMITED}, prefix = "/plain", database = {{ pool = "session" }} }}
 """
 ENDED = "terminating connection"
 
@@ -93,6 +93,7 @@ def test_the_oldest_unused_connections_end_when_few_are_left(server, layout):
         until(lambda: query in queries(), "no connection")
 
     used, leaked = ["LISTEN news", "SELECT pg_advisory_lock(1)"], [f"SELECT {number}" for number in range(6)]
+    server.sql("ALTER ROLE plain CONNECTION LIMIT 10")
     leak("SELECT 'process'", "colonnade-plain-queue@1")
     for query in used + leaked[:-1]:
         leak(query)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.shared.postgres.connections import budgets
 from colonnade.components.shared.postgres.paths import SOCKETS
 from colonnade.components.shared.programs import python_daemon
 from colonnade.components.shared.rendering import render
@@ -19,20 +18,19 @@ UNIT = "/etc/systemd/system/colonnade-overdue-query-watch.service"
 
 
 def resources(layout: Layout) -> Iterable[Resource]:
-    apps = [_limits(layout, app) for app in layout.site.apps if app.limit_requests]
+    apps = [_limits(app) for app in layout.site.apps if app.limit_requests]
     if apps:
         unit = File(UNIT, render("databases", UNIT, program=PROGRAM))
         yield Package("python3-psycopg2")
         yield from python_daemon(PROGRAM, "databases.watch_queries", Settings(sockets=SOCKETS, apps=apps), unit)
 
 
-def _limits(layout: Layout, app: App) -> Limits:
-    limit = budgets(layout)[app.name].limit
+def _limits(app: App) -> Limits:
     # Threads that colonnade has counted stay well below the limit. An app's own pools may be meant to reach it.
-    crowded = limit * 9 // 10 if app.wsgi and not app.concurrency else limit
+    crowded_percent = 90 if app.wsgi and not app.concurrency else 100
     return {
         "app": app.name,
         "workers": AppUnit(app.name, instance="").stem,
         "timeout": app.timeout,
-        "crowded": crowded if app.database.pool == "session" else None,
+        "crowded_percent": crowded_percent if app.database.pool == "session" else None,
     }

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from colonnade.components.shared.postgres.connections import budgets
 from colonnade.components.shared.postgres.psql import psql, with_values
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
@@ -20,7 +19,7 @@ async def free_connections(layout: Layout, fleet: Fleet, app: App, log: Callable
     # With `limit_requests` the servers do this themselves, and a pool's connections serve new workers too.
     if app.limit_requests or app.database.pool != "session":
         return
-    statement = LEAKED % {"app": ":'app'", "workers": ":'workers'", "crowded": budgets(layout)[app.name].limit}
+    statement = LEAKED % {"app": ":'app'", "workers": ":'workers'", "crowded_percent": 100}
     sql = with_values(statement, app=app.name, workers=AppUnit(app.name, instance="").stem)
     command, servers = f"timeout 5 {psql('postgres')}", fleet.reached(layout.with_role(Role.DB))
     answers, _ = await fleet.run_on(lambda remote: remote.require(command, "PostgreSQL does not answer", sql), servers)

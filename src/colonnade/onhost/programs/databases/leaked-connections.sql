@@ -6,13 +6,19 @@ WITH connections AS (
     WHERE a.usename = %(app)s AND a.backend_type = 'client backend'
 ),
 
+crowded AS (
+    SELECT r.rolconnlimit * %(crowded_percent)s / 100 AS threshold
+    FROM pg_roles AS r
+    WHERE r.rolname = %(app)s AND r.rolconnlimit > 0
+),
+
 unused AS MATERIALIZED (
     SELECT
         c.pid,
         c.application_name
     FROM connections AS c
     WHERE
-        (SELECT count(*) FROM connections) >= %(crowded)s
+        (SELECT count(*) FROM connections) >= (SELECT crowded.threshold FROM crowded)
         AND starts_with(c.application_name, %(workers)s)
         AND c.state = 'idle' AND c.state_change < now() - interval '10 seconds' AND c.query !~* '^\s*LISTEN\M'
         AND NOT EXISTS (
@@ -20,7 +26,7 @@ unused AS MATERIALIZED (
             WHERE l.pid = c.pid
         )
     ORDER BY c.state_change
-    LIMIT %(crowded)s / 4
+    LIMIT (SELECT crowded.threshold / 4 FROM crowded)
 )
 
 SELECT

@@ -23,8 +23,8 @@ class Limits(TypedDict):
     workers: str
     """The beginning of their `application_name`."""
     timeout: int
-    crowded: int | None
-    """From so many connections on, unused connections count as leaked. None where PgBouncer owns them."""
+    crowded_percent: int | None
+    """From this share of the role's limit on, unused connections count as leaked. None where PgBouncer owns them."""
 
 
 class Settings(TypedDict):
@@ -54,7 +54,7 @@ def watch(cursor: Any, apps: list[Limits]) -> None:
     while True:
         for limits in apps:
             end_connections(cursor, OVERDUE, limits)
-            if limits["crowded"]:
+            if limits["crowded_percent"]:
                 end_connections(cursor, LEAKED, limits)
         time.sleep(INTERVAL_SECONDS)
 
