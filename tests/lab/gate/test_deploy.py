@@ -6,6 +6,7 @@ import pytest
 
 from colonnade.components.base.api import drain_script, undrain_script
 from colonnade.model.drain import Drain
+from colonnade.model.site import Role
 from tests.lab.machines import on
 from tests.lab.releases import CRASH, deploy, edited, live, require_rolled_back
 from tests.lab.sites import LabSite
@@ -29,6 +30,13 @@ def test_a_line_is_changed_and_taken_back_and_nobody_notices(guestbook: LabSite)
 
 def test_a_release_that_crashes_goes_back_and_nobody_notices(guestbook: LabSite) -> None:
     require_rolled_back(guestbook, "main.py", CRASH, "no such table: visitors")
+
+
+def test_a_unit_starts_when_the_last_unit_of_its_journal_has_just_ended(guestbook):
+    """So does `migrate` after `collect`, on a server where the app has no worker yet."""
+    server = guestbook.session.site.with_role(Role.APP)[0].name
+    run_unit = "systemd-run --quiet --wait --collect --property=LogNamespace=unused true"
+    on(guestbook, server, f"for _ in $(seq 10); do {run_unit} || exit 1; done")
 
 
 @pytest.mark.parametrize("lease", [60, None])

@@ -31,6 +31,8 @@ from colonnade.model.resources import Directory, File, Package, Resource, Task, 
 from colonnade.model.site import Role, Server, Site
 from colonnade.onhost.lib.unit_names import SUFFIXES, AppUnit
 
+JOURNAL_SYNC = "/etc/systemd/system/systemd-journald-sync@.service.d/50-colonnade.conf"
+
 
 def listen(site: Site, server: Server) -> Iterable[Offer]:
     for app in site.apps_on(server):
@@ -72,7 +74,8 @@ def _common_resources(layout: Layout) -> Iterable[Resource]:
     yield User("colonnade-app")
     yield Directory(APPLIED)
     yield Directory(RELEASES)
-    yield File(SERVICES, render("app", SERVICES))
+    for path in (SERVICES, JOURNAL_SYNC):
+        yield File(path, render("app", path))
     yield from python_program(PROGRAM, "app.end_workers")
     yield from python_program(STOP_PROGRAM, "app.stop_program")
     for module in WRAPPERS:
