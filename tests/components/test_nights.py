@@ -53,9 +53,15 @@ def test_only_load_balancers_hold_systemd_back() -> None:
     assert holding == {server.name for server in design.layout.with_role(Role.LB)}
 
 
-def test_a_server_notices_that_its_routes_through_a_balancer_are_gone() -> None:
-    header = "Iface\tDestination\tGateway \tFlags\n"
-    connected = "colonnade0\t000012C6\t00000000\t0001\neth0\t00000000\t0100000A\t0003\n"
-    halves = "colonnade0\t00000000\t0B0012C6\t0003\ncolonnade0\t00000080\t0B0012C6\t0003\n"
-    assert is_routed("colonnade0", header + connected + halves)
-    assert not is_routed("colonnade0", header + connected)
+def test_a_server_notices_that_its_routes_through_a_balancer_are_gone_whatever_other_routes_it_has() -> None:
+    header = "Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\n"
+    connected = "colonnade0\t000012C6\t00000000\t0001\t0\t0\t0\t0000FFFF\n"
+    default = "eth0\t00000000\t0100000A\t0003\t0\t0\t0\t00000000\n"
+    lower_half = "colonnade0\t00000000\t0B0012C6\t0003\t0\t0\t0\t00000080\n"
+    upper_half = "colonnade0\t00000080\t0B0012C6\t0003\t0\t0\t0\t00000080\n"
+    by_hand = "colonnade0\t010200C0\t0B0012C6\t0007\t0\t0\t0\tFFFFFFFF\n"
+    always = header + connected + default
+    assert is_routed("colonnade0", always + lower_half + upper_half)
+    assert is_routed("colonnade0", always + lower_half + upper_half + by_hand)
+    assert not is_routed("colonnade0", always)
+    assert not is_routed("colonnade0", always + lower_half + by_hand)

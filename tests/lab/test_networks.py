@@ -18,7 +18,7 @@ from time import sleep, time
 
 import pytest
 
-from colonnade.components.nftables.nat import inside
+from colonnade.components.nftables.nat import UNIT, inside
 from tests.lab.conftest import standing
 from tests.lab.database import journal
 from tests.lab.machines import on
@@ -174,6 +174,8 @@ def test_private_servers_do_not_reach_the_link_local_services_of_a_balancer(rent
     """Clouds hand out a server's credentials in that range. Here a computer of the lab answers at another address."""
     service = "169.254.77.1"
     ask = f"curl -sS -m 5 http://{service}/"
+    restarts = f"systemctl show --value -p NRestarts {UNIT}"
+    restarts_before = on(rented, "s1", restarts)
     with stranger(rented) as cloud, ExitStack() as stack:
         cloud.ip("address", "add", f"{service}/32", "dev", "eth0")
         stack.enter_context(cloud.running(sys.executable, "-m", "http.server", "80", "--bind", service))
@@ -183,6 +185,9 @@ def test_private_servers_do_not_reach_the_link_local_services_of_a_balancer(rent
             stack.callback(on, rented, server, f"ip route delete {service}")
         assert "Directory listing" in on(rented, "lb1", f"{ask} --retry 30 --retry-delay 1 --retry-connrefused")
         assert "(7) Failed to connect" in on(rented, "s1", f"{ask} 2>&1 || true")
+        # s1 looks at its routes each second. The added route is no reason to make the tunnel anew.
+        sleep(4)
+        assert on(rented, "s1", restarts) == restarts_before
 
 
 def test_private_servers_install_packages_and_ask_for_names_and_time(rented: LabSite, tmp_path: Path) -> None:

@@ -15,6 +15,9 @@ from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 
 # The default route of the server itself stays: these two are more specific.
 HALVES = ("0.0.0.0/1", "128.0.0.0/1")
+# Columns of /proc/net/route, and the mask of a half as that file has it.
+INTERFACE, DESTINATION, MASK = 0, 1, 7
+HALF_MASK = f"{socket.htonl(0x80000000):08X}"
 # Name servers, time servers, DHCP and metadata of providers answer the server itself, not a balancer in its place.
 PROVIDER = ("169.254.0.0/16", "168.63.129.16/32")
 # Any other route to them comes first.
@@ -80,9 +83,10 @@ def card_of(address: str) -> str:
 
 
 def is_routed(link: str, table: str) -> bool:
-    """Returns whether the kernel's table has both routes. Its columns begin with interface, destination, gateway."""
-    routes = [line.split()[:3] for line in table.splitlines()]
-    return sum(name == link and gateway != "00000000" for name, _, gateway in routes) == len(HALVES)
+    """Returns whether the kernel's table has the routes of both halves through the link."""
+    routes = (line.split() for line in table.splitlines())
+    destinations = {route[DESTINATION] for route in routes if route[INTERFACE] == link and route[MASK] == HALF_MASK}
+    return len(destinations) == len(HALVES)
 
 
 def first_answering(gateways: list[str], link: str) -> str:
