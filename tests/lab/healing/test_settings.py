@@ -11,10 +11,13 @@ from tests.lab.machines import on
 from tests.lab.releases import applied
 from tests.lab.sites import LabSite
 from tests.lab.traffic import traffic
+from tests.postgres_paths import DATA
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 SHOW = ("SHOW shared_preload_libraries", "SHOW max_locks_per_transaction")
 STARTED = "SELECT extract(epoch FROM pg_postmaster_start_time())"
+VERIFICATION = "colonnade-backup-verification"
+VERIFY_MEANWHILE = f"until grep -q missing {DATA}/postgresql.conf; do sleep 0.2; done; systemctl restart {VERIFICATION}"
 
 
 def test_they_take_effect_on_replicas_first_and_a_lower_value_does_too(site: LabSite):
@@ -37,11 +40,17 @@ def test_a_replica_that_does_not_start_gets_its_old_value_back_and_the_rest_is_l
     try:
         plan = site.run("plan", "-e", "lab", check=False).stdout
         assert "+shared_preload_libraries = missing" in plan and plan.count("restart patroni.service") == 3
+        for name in replicas:
+            on(site, name, f"systemd-run --unit=verify-meanwhile sh -c '{VERIFY_MEANWHILE}'")
         failed = site.run("apply", "-e", "lab", "--yes", check=False)
     finally:
         site.spec.write_text(spec)
+        for name in replicas:
+            on(site, name, f"systemctl stop verify-meanwhile {VERIFICATION} || true")
     assert failed.returncode == 1 and "it runs with its former settings again" in failed.stderr
     assert 'could not access file "missing"' in failed.stderr
+    # The weekly test of the backups has met that setting, which says nothing about the backups.
+    assert any('could not access file "missing"' in journal(site, name, VERIFICATION, started) for name in replicas)
     site.await_verdict()
     assert site.primary("patroni") == primary
     assert sum("missing" in journal(site, name, "patroni", started) for name in replicas) == 1

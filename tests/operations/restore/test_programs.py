@@ -241,6 +241,24 @@ def test_an_interrupted_verification_removes_its_copy_and_raises_no_alert(server
     assert "colonnade_backup_verified 1" in server.run(f"cat {VERIFICATION}").stdout
 
 
+def test_the_weekly_verification_raises_its_alert_only_if_a_second_try_fails_too(server):
+    unit = "colonnade-backup-verification.service"
+    server.run(f"sed -i 's/sleep 600/sleep 5/' /etc/systemd/system/{unit}; systemctl daemon-reload")
+    server.run(f"rm -f {VERIFICATION}; cp {DATA}/postgresql.conf /tmp/plain.conf")
+    server.archive()
+    # As during an apply whose setting is taken back.
+    spoil = f"echo \"shared_preload_libraries = 'missing'\" >>{DATA}/postgresql.conf"
+    server.run(f"""{spoil}
+        systemctl start {unit} &
+        until systemctl status {unit} | grep -q '[0-9] sleep 5$'; do kill -0 $!; sleep 0.1; done
+        [ ! -e {VERIFICATION} ]
+        cp /tmp/plain.conf {DATA}/postgresql.conf
+        wait $!""")
+    assert "colonnade_backup_verified 1" in server.run(f"cat {VERIFICATION}").stdout
+    assert server.run(f"{spoil}; systemctl start {unit}", check=False).returncode
+    assert "colonnade_backup_verified 0" in server.run(f"cat {VERIFICATION}").stdout
+
+
 def test_a_copy_has_the_table_that_was_being_dropped_at_its_moment_and_takes_no_write(server):
     server.write(1)
     moment = server.ask("BEGIN; DROP TABLE rows; SELECT clock_timestamp(); COMMIT")

@@ -1,6 +1,7 @@
 """Restores the newest good backup beside the running database, and checks every page and index.
 
 `verify` does so only on a replica, because the primary has enough to do. `verify now` does so on any member.
+`verify tentatively` reports a success to the monitors, and leaves the report of a failure to a second try.
 """
 
 from __future__ import annotations
@@ -41,7 +42,8 @@ def main(*words: str) -> None:
             copy.remove()
     except BaseException as error:
         # An interrupted run says nothing about the backup.
-        if not isinstance(error, SystemExit) or error.code != INTERRUPTED:
+        is_interrupted = isinstance(error, SystemExit) and error.code == INTERRUPTED
+        if not is_interrupted and "tentatively" not in words:
             report(settings["metrics"], verified=0, recovery_seconds=recovery, lost_seconds=lost)
         raise
     report(settings["metrics"], verified=1, recovery_seconds=recovery, lost_seconds=lost)
