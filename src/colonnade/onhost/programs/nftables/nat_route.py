@@ -17,7 +17,7 @@ from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 HALVES = ("0.0.0.0/1", "128.0.0.0/1")
 # Columns of /proc/net/route, and the mask of a half as that file has it.
 INTERFACE, DESTINATION, MASK = 0, 1, 7
-HALF_MASK = f"{socket.htonl(0x80000000):08X}"
+HALF_MASK = socket.htonl(0x80000000)
 # Name servers, time servers, DHCP and metadata of providers answer the server itself, not a balancer in its place.
 PROVIDER = ("169.254.0.0/16", "168.63.129.16/32")
 # Any other route to them comes first.
@@ -85,7 +85,8 @@ def card_of(address: str) -> str:
 def is_routed(link: str, table: str) -> bool:
     """Returns whether the kernel's table has the routes of both halves through the link."""
     routes = (line.split() for line in table.splitlines())
-    destinations = {route[DESTINATION] for route in routes if route[INTERFACE] == link and route[MASK] == HALF_MASK}
+    through_link = (route for route in routes if route[INTERFACE] == link)
+    destinations = {route[DESTINATION] for route in through_link if int(route[MASK], 16) == HALF_MASK}
     return len(destinations) == len(HALVES)
 
 
