@@ -48,6 +48,11 @@ START_NAME_SERVER = (
     f"chown bind {ZONE_FOLDER}/* && rm -f {ZONE_FOLDER}/*.jnl && "
     "systemctl enable --quiet named && systemctl restart named"
 )
+PRINT_ROOT = f"curl -sfk https://127.0.0.1:{MANAGEMENT_PORT}/roots/0"
+# Pebble makes its keys before it listens, which can take seconds.
+AWAIT_ROOT = (
+    f"timeout 30 sh -c 'until {PRINT_ROOT}; do sleep 0.2; done' || {{ journalctl -u pebble -n 5 -o cat >&2; exit 1; }}"
+)
 
 
 def start(spec: LabSpec, vault: Vault, site: Site) -> str:
@@ -79,12 +84,8 @@ def start(spec: LabSpec, vault: Vault, site: Site) -> str:
         **name_server_files(site, machine.address),
     }
     written = nspawn.write_files(files)
-    root = f"curl -sfk https://127.0.0.1:{MANAGEMENT_PORT}/roots/0"
     started = [START_NAME_SERVER, "systemctl daemon-reload", "systemctl enable --quiet --now pebble"]
-    ready = (
-        f"timeout 30 sh -c 'until {root}; do sleep 0.2; done' || {{ journalctl -u pebble -n 5 -o cat >&2; exit 1; }}"
-    )
-    script = "\n".join(["set -e", f"mkdir -p {FOLDER}", *written, *started, ready])
+    script = "\n".join(["set -e", f"mkdir -p {FOLDER}", *written, *started, AWAIT_ROOT])
     return trusted(vault, Authority.SITE) + nspawn.run_script(spec, machine, script)
 
 

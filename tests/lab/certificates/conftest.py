@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from colonnade.lab.internet import AWAIT_ROOT
 from tests.lab.certificates.visits import (
     BALANCERS,
     LIFETIME,
@@ -50,6 +51,7 @@ def fast(site: LabSite) -> LabSite:
     shorter = f's/("certificateValidityPeriod": )[0-9]+/\\1{LIFETIME}/'
     on(site, "internet", f"{CHALLENGE_AGAIN} && systemctl daemon-reload")
     on(site, "internet", f"sed -Ei '{shorter}' /etc/pebble/config.json && systemctl restart pebble")
+    on(site, "internet", AWAIT_ROOT)
     for balancer in BALANCERS:
         timer = "/etc/systemd/system/colonnade-certificates.timer.d"
         on(site, balancer, f"mkdir -p {timer} && printf '{EVERY}' >{timer}/test.conf")

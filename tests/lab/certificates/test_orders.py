@@ -10,12 +10,12 @@ from urllib.parse import urlsplit
 import pytest
 from uv import find_uv_bin
 
+from colonnade.lab.internet import PRINT_ROOT
 from colonnade.model.resources import ARCHIVES
 from tests.lab.certificates.visits import (
     BALANCERS,
     NAMES,
     ORDER,
-    ROOT,
     TENANT,
     WILDCARD,
     take_another_ca,
@@ -62,7 +62,7 @@ def test_a_wildcard_is_ordered_by_dns(site: LabSite) -> None:
 def test_tls_follows_mozillas_intermediate_profile(site: LabSite, tmp_path: Path) -> None:
     """As sslyze checks it: protocols, ciphers, curves, the chain and known attacks."""
     root, host = tmp_path / "root.pem", str(urlsplit(site.addresses[0]).hostname)
-    root.write_text(on(site, "internet", ROOT))
+    root.write_text(on(site, "internet", PRINT_ROOT))
     scan = ["sslyze", "--mozilla_config=intermediate", f"--certinfo_ca_file={root}", f"--sni={NAMES[0]}", f"{host}:443"]
     scanned = subprocess.run([find_uv_bin(), "tool", "run", f"--from={SSLYZE}", *scan], capture_output=True, text=True)
     assert scanned.returncode == 0, scanned.stdout[-2000:]

@@ -12,12 +12,12 @@ from dataclasses import dataclass, field
 from itertools import cycle
 from urllib.parse import urlsplit
 
+from colonnade.lab.internet import PRINT_ROOT
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
 
 NAMES = ("pair.example.com", "notes.example.com")
 WILDCARD, TENANT = "*.notes.example.com", "ada.notes.example.com"
-ROOT = "curl -sfk https://127.0.0.1:15000/roots/0"
 BALANCERS = ("a", "b", "c")
 # Seconds. Each is renewed after two thirds. A busy computer needs 10 s for each of the three names.
 LIFETIME = 90
@@ -48,7 +48,7 @@ def await_true(condition: Callable[[], bool], within: float) -> None:
 
 def trust(site: LabSite) -> ssl.SSLContext:
     """Only the lab's public CA, not the site's own."""
-    return ssl.create_default_context(cadata=on(site, "internet", ROOT))
+    return ssl.create_default_context(cadata=on(site, "internet", PRINT_ROOT))
 
 
 def visit(site: LabSite, name: str, times: int, address: str | None = None) -> Visits:
