@@ -12,7 +12,8 @@ from colonnade.cli.output.releases import as_document, listed
 from colonnade.components.app.record_watch import read_missed
 from colonnade.errors import UserError
 from colonnade.model.probe import Output, Reading
-from colonnade.onhost.lib.live_record import Report, behind, live_value
+from colonnade.model.site import Role
+from colonnade.onhost.lib.live_record import SETTINGS, Report, behind, live_value
 from colonnade.onhost.steps import pausing, release
 from colonnade.operations.deploy.release_terms import Fit, Term, fit_release, terms_of
 from colonnade.operations.deploy.run_command import healthy_server
@@ -178,6 +179,17 @@ def test_settings_that_have_failed_leave_no_server_behind(site):
     with without(site, "a"), pytest.raises(UserError, match="keeps its old settings"):
         site.apply(env=(("CRASH", "1"),))
     assert site.require_finished() == (first, "red")
+
+
+def test_a_new_server_gets_the_app_from_a_server_that_gives_up_its_role(site):
+    """The connections know the roles of the spec. The layout of that moment still has the app on both servers."""
+    with without(site, "b"):
+        live = deploy(site, "1")
+    former = site.world.machines["a"]
+    former.server = replace(former.server, roles=former.server.roles - {Role.APP})
+    apply(site)
+    assert releases_running(site) == {"a": {live}, "b": {live}}
+    assert survey(site).all[1].report(SETTINGS) == survey(site).all[0].report(SETTINGS)
 
 
 def test_a_short_history_keeps_the_lines_that_are_in_force(site, monkeypatch):

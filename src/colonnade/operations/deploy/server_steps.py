@@ -140,7 +140,8 @@ class AppServers:
 
     async def survey_of(self, servers: Iterable[Server]) -> tuple[ServerAppState, ...]:
         async def survey_server(remote: Remote) -> ServerAppState:
-            server = remote.server
+            # While `apply` removes a role, the layout still has that role, and the connection has not.
+            server = self.layout.site.by_name[remote.server.name]
             generations, processes = (self.slots, self.processes) if server.has(Role.APP) else ((), ())
             if (answer := await self._ask(remote, survey, generations, processes)) is None:
                 raise UserError(server.name, f"nothing is set up for {self.app.name} yet", "colonnade apply")
