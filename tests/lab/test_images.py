@@ -211,8 +211,12 @@ def test_the_end_of_a_job_reaches_its_program(site: LabSite) -> None:
     begun = f"timeout 60 sh -c 'until {state}; do sleep 0.1; done'"
     on(site, "a", f"systemctl start --no-block colonnade-shop-tidy && {begun} && systemctl stop colonnade-shop-tidy")
     until(lambda: on(site, "a", f"{state} || true").strip() == "inactive", "the program goes on")
-    # A program that nobody stops exits with 3.
-    assert site.run(*psql, "SELECT status <> 3 FROM colonnade.runs").stdout.strip() == "t"
+    # A program that nobody stops exits with 3, and a run that is stopped has failed.
+    assert site.run(*psql, "SELECT status NOT IN (0, 3) FROM colonnade.runs").stdout.strip() == "t"
+    reasons = site.await_verdict("degraded")["reasons"]
+    assert "a: colonnade-shop-tidy.timer: its last run here failed: exit-code" in reasons
+    # The next scheduled run would clear that, and is up to a year away.
+    on(site, "a", "systemctl reset-failed colonnade-shop-tidy.service")
 
 
 def test_what_programs_print_is_in_the_logs(site: LabSite) -> None:
