@@ -162,6 +162,20 @@ class Model:
         self.edits |= {number}
 
 
+@pytest.mark.parametrize("name", ["NEW", "KNOWN"])
+@pytest.mark.parametrize("is_ours", [True, False])
+def test_a_change_that_an_older_release_has_undone_does_not_come_back(name, is_ours):
+    older = Model()
+    older.edit("KNOWN", 0, removes=False, is_older_release=False)
+    older.edit(name, 1, removes=False, is_older_release=True)
+    shared = older.contents
+    older.edit(name, 0, removes=name == "NEW", is_older_release=True)
+    copies = (older.contents, shared) if is_ours else (shared, older.contents)
+    with pytest.raises(ConflictError, match=name):
+        merge(*copies, None, Choices(), "ada", NOW)
+    assert merge(*copies, shared, Choices(), "ada", NOW).values == {"KNOWN": "0"}
+
+
 @settings(max_examples=150, deadline=None)
 @given(
     st.booleans(),

@@ -29,6 +29,10 @@ class Copy:
     def has(self, change: Change) -> bool:
         return change.id in self.changes
 
+    def may_have(self, change: Change) -> bool:
+        """Return whether this copy has a change, or has a range of unrecorded revisions that may include it."""
+        return self.has(change) or any(own.first <= change.revision < own.revision for own in self.changes.values())
+
     def describe(self, part: str) -> str:
         change, is_set = self.last_change(part), part in self.digests
         if change.at is None:
@@ -82,9 +86,10 @@ def merge(own: Contents, other: Contents, base: Contents | None, choices: Choice
 
 def _newer_copy(part: str, ours: Copy, theirs: Copy, base: Copy | None) -> Copy | None:
     """Return the copy whose state of a part replaces the other copy's, or None for a conflict."""
-    we_know_theirs, they_know_ours = ours.has(theirs.last_change(part)), theirs.has(ours.last_change(part))
-    if we_know_theirs != they_know_ours:
-        return ours if we_know_theirs else theirs
+    for copy, other in ((ours, theirs), (theirs, ours)):
+        # An older release leaves no stamp when it undoes its own change, so the other copy only seems to be behind.
+        if copy.has(other.last_change(part)) and not other.may_have(copy.last_change(part)):
+            return copy
     if ours.digest(part) == theirs.digest(part):
         return ours
     if base is None:
