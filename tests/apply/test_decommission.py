@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Mapping
 from dataclasses import replace
 
@@ -17,12 +18,16 @@ from colonnade.apply.decommission.plan import (
     site_during_removal,
 )
 from colonnade.apply.plan import make_plan
+from colonnade.apply.safety import stop_objection
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from colonnade.model.design import Design
 from colonnade.model.site import Role, Server, Site
+from colonnade.observe import run_probes
+from tests.apply.fleet import fleet_of
 from tests.apply.machine import Machine
 from tests.apply.world import applied, carry_out, read
+from tests.readings import all_well
 from tests.sites import design_of, example, without
 
 
@@ -167,6 +172,28 @@ def test_a_vote_that_moves_is_a_leave_of_that_role_alone() -> None:
     assert (removal.whole_server, removal.components) == (False, ("etcd",))
     assert [change.target for change in removal.stops] == ["etcd.service"]
     assert [change.step["op"] for change in removal.deletions] == ["archive-data"]
+
+
+@pytest.mark.parametrize(
+    ("component", "reason"), [("patroni", "db1 is the primary"), ("valkey", "db1 is the cache's primary")]
+)
+def test_a_primary_that_gives_up_its_role_and_stays_hands_over_first(monkeypatch, component, reason):
+    """The connections know the roles of the spec, in which db1 is a web server."""
+    world, _ = applied("guestbook")
+    site = with_db(example("guestbook"), "db4")
+    servers = tuple(replace(s, roles=frozenset({Role.WEB})) if s.name == "db1" else s for s in site.servers)
+    wide, final, (removal,) = part(replace(site, servers=servers), world)
+    healthy = all_well(wide.layout.site)
+
+    async def answer(remote, probes, _):
+        asked = {probe.component for probe in probes}
+        return tuple(reading for reading in healthy[remote.server.name] if reading.component in asked)
+
+    monkeypatch.setattr(run_probes, "readings", answer)
+    readings = asyncio.run(run_probes.run_probes(wide.layout, fleet_of(final), components=[component]))
+    objection = stop_objection(wide.layout.site, readings, removal.server, [component])
+    assert objection and objection.reason == reason
+    assert objection.remedy
 
 
 def test_what_an_interrupted_removal_has_stopped_is_not_started_again() -> None:

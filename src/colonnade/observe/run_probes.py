@@ -43,7 +43,9 @@ async def run_probes(
     servers = [server for server in layout.site.servers if names is None or server.name in names]
 
     async def probe_server(remote: Remote) -> tuple[Reading, ...]:
-        return await readings(remote, probes_of(layout, remote.server, components), layout.site.access.patience)
+        # While `apply` removes a role, the layout still has that role, and the connection has not.
+        server = layout.site.by_name[remote.server.name]
+        return await readings(remote, probes_of(layout, server, components), layout.site.access.patience)
 
     results, failed = await fleet.run_on(probe_server, [s.name for s in servers if s.name in fleet.remotes])
     failures: Mapping[str, UserError] = {**fleet.failures, **failed}

@@ -10,7 +10,7 @@ import pytest
 from tests.lab.database import PROGRESS, journal, slow_copies
 from tests.lab.scaling.steps import MEMBERS, SLOTS, make_primary, on, scaled
 from tests.lab.sites import LabSite
-from tests.lab.traffic import traffic
+from tests.lab.traffic import BEFORE_THE_LEASE_ENDS, traffic
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200, func_only=True)]
 
@@ -24,6 +24,24 @@ def test_five_databases_and_three_again(scaling: LabSite) -> None:
     primary = scaling.await_verdict()["primary"]["patroni"]
     # One slot for each of the other two.
     assert on(scaling, primary, SLOTS) == "2"
+
+
+def test_a_primary_that_stays_as_a_web_server_hands_over_first(scaling: LabSite) -> None:
+    scaled(scaling, "db=4")
+    make_primary(scaling, "s2")
+    before = scaling.spec.read_text()
+    scaling.spec.write_text(re.sub(r'^(db = .*)s2 = "[^"]+", ', r"\1", before, flags=re.MULTILINE))
+    try:
+        with traffic(scaling) as running:
+            progress = scaling.run("apply", "-e", "lab", "--yes").stderr
+        tiers = scaling.await_verdict()["tiers"]
+    finally:
+        scaling.spec.write_text(before)
+    scaling.run("apply", "-e", "lab", "--yes")
+    scaled(scaling, "db=3")
+    assert "s2 is the primary: switchover first" in progress
+    assert running.seen.longest_gap < BEFORE_THE_LEASE_ENDS
+    assert (tiers["database"]["total"], tiers["etcd"]["total"], tiers["web"]["alive"]) == (3, 3, 2)
 
 
 def test_a_vote_moves_with_its_server_and_there_are_never_more_than_four(scaling: LabSite) -> None:
