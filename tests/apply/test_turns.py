@@ -7,6 +7,7 @@ from itertools import chain
 
 from colonnade.apply.execute import Execution, split_unused
 from colonnade.apply.plan import make_plan
+from colonnade.components.pgbackrest.configuration import CONFIG
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.model.plan import Change
 from tests.apply.world import applied, carry_out, machines, read
@@ -68,3 +69,22 @@ def test_databases_that_must_restart_let_a_new_replica_in_before_it_starts(monke
     # After an interruption, the next apply would still restart it.
     pending = ["restart"]
     assert done == [("a", "reload", pending), ("b", "start", pending), ("c", "start", pending), ("a", "restart", [])]
+
+
+def test_a_new_keeper_makes_its_first_backup_when_every_database_archives_to_it(monkeypatch):
+    """Any database may be the primary, and the backup waits for the primary's WAL."""
+    world, _ = applied("guestbook")
+    design, done = design_of(without(example("guestbook"), "db1")), []
+    plan = make_plan(design, {name: state for name, state in read(world).items() if name != "db1"})
+
+    async def note(_, changes):
+        done.extend(change for change in chain(*changes.values()) if change.component == "pgbackrest")
+
+    monkeypatch.setattr(Execution, "_apply", note)
+    monkeypatch.setattr(Execution, "_in_turn", note)
+    asyncio.run(Execution(design, plan, None, None, None).run())
+    assert {change.server for change in done if CONFIG in change.target.split()} == {"db2", "db3"}
+    assert [(change.server, change.target) for change in done[-2:]] == [
+        ("db2", "first backup"),
+        ("db3", "first backup"),
+    ]

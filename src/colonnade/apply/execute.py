@@ -69,7 +69,7 @@ class Execution:
         Servers that need not stop anything go before those that begin, which may have to be let in by them (pg_hba).
         Those that stop go last, when the ones that start can replace them. They only reload before that.
         """
-        first, rest = split_unused(changes)
+        first, rest = split_unused(_select(changes, lambda change: not change.last))
         stopping = {
             name: server_changes
             for name, server_changes in rest.items()
@@ -79,6 +79,7 @@ class Execution:
         await self._in_turn(reloads_for_new_servers(self.design, first, stopping))
         await self._apply(first)
         await self._in_turn(stopping)
+        await self._apply(_select(changes, lambda change: change.last))
 
     async def _in_turn(self, changes: Changes) -> None:
         for group in await self._domains(changes) if changes else ():
@@ -180,13 +181,16 @@ def split_unused(changes: Changes) -> tuple[Changes, Changes]:
         if not change.first
     }
 
-    def select_changes(is_used: bool) -> Changes:
-        def chosen(server_changes: tuple[Change, ...]) -> tuple[Change, ...]:
-            return tuple(change for change in server_changes if ((change.server, change.component) in used) is is_used)
+    def is_used(change: Change) -> bool:
+        return (change.server, change.component) in used
 
-        return {name: selected for name, server_changes in changes.items() if (selected := chosen(server_changes))}
+    return _select(changes, lambda change: not is_used(change)), _select(changes, is_used)
 
-    return select_changes(False), select_changes(True)
+
+def _select(changes: Changes, is_wanted: Callable[[Change], bool]) -> Changes:
+    """Returns the wanted changes, without the servers that have none."""
+    selected = {name: tuple(filter(is_wanted, server_changes)) for name, server_changes in changes.items()}
+    return {name: server_changes for name, server_changes in selected.items() if server_changes}
 
 
 def reloads_for_new_servers(design: Design, first: Changes, stopping: Changes) -> Changes:

@@ -192,7 +192,7 @@ def _task(server: str, component: str, task: Task, hashes: Mapping[str, str], ac
     step = RunTask(
         op="task", component=component, name=task.name, command=task.command, within=task.within, key=key, stamp=stamp
     )
-    yield Change(server, component, "run", task.name, step=step)
+    yield Change(server, component, "run", task.name, step=step, last=task.last)
 
 
 def _background_of_removed_apps(design: Design, server: str, actual: Actual) -> Iterator[Change]:

@@ -78,6 +78,8 @@ class Change:
     first: bool = False
     """No unit of the component has served on this server: a change interrupts nothing."""
     step: Step = field(default_factory=lambda: NoStep(op="none"), repr=False)
+    last: bool = False
+    """It waits until all servers have the other changes of its phase."""
 
     @property
     def is_noticed(self) -> bool:

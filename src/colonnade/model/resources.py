@@ -129,6 +129,8 @@ class Task:
     within: int = 120
     needs_primary: bool = False
     """On a site that stands by, it waits until the site has taken over."""
+    last: bool = False
+    """It needs the component's changes on the other servers too."""
 
 
 Resource = Package | User | Directory | File | Program | Unit | Task

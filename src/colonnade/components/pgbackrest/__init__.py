@@ -115,6 +115,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
             on=(BACKUP_CONFIG,),
             within=600,
             needs_primary=True,
+            # The backup waits for WAL, which the primary sends here only with its new configuration.
+            last=True,
         )
 
 
