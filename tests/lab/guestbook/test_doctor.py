@@ -111,7 +111,7 @@ def test_each_fault_of_a_server_is_a_finding(mirrored: LabSite) -> None:
             "db3",
             f"cp {PATCHED} /root/patched && sed -i '$s/ .*/ 1/' {PATCHED}",
             f"mv /root/patched {PATCHED}",
-            "no `colonnade patch` has succeeded for",
+            "no `colonnade patch -e lab` has succeeded for",
         ),
     ]
     expect(mirrored, faults)
