@@ -128,6 +128,8 @@ def booted(root: Path, folder: Path, *binds: str) -> Iterator[Server]:
     ):
         try:
             server = _await_boot(machine)
+            # Without a host key sshd fails again and again, and each failure removes /run/sshd.
+            server.run("systemctl stop ssh.service")
             server.run(BEFORE.format(address=ADDRESS))
             answers = server.run(COMMAND, payload(carry_out, steps)).stdout
             assert all('"ok":true' in line.replace(" ", "") for line in answers.splitlines()), answers
