@@ -71,8 +71,9 @@ def _worker_memory(layout: Layout, app: App) -> int:
 def _worker_connections(layout: Layout, app: App) -> int:
     """Return a worker's share of the connections that the app's other programs leave."""
     site = layout.site
-    free = budgets(layout)[app.name].limit - own_connections(site, app.name) - SPARE_CONNECTIONS
+    available = budgets(layout)[app.name].limit - own_connections(site, app.name) - SPARE_CONNECTIONS
+    # A deploy does not wait for an old generation to end, so all servers can run two generations at once.
+    free = available // 2
     for server in site.with_role(Role.APP):
         free -= sum(process.count for process in app.processes if runs_on(server, app, process))
-    # During a deploy, the old and the new workers of one server serve side by side.
-    return free // (app.workers * (len(worker_servers(layout, app)) + 1))
+    return free // (app.workers * max(1, len(worker_servers(layout, app))))
