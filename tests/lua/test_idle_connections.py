@@ -1,7 +1,7 @@
-"""The local proxy closes its idle connections before granian does, also the many that a burst leaves."""
+"""The local proxy sends no request into a connection that granian is about to close, and otherwise reuses them."""
 
 import csv
-from time import monotonic, sleep
+from time import sleep
 
 import pytest
 
@@ -16,19 +16,24 @@ apps.shop = {{ path = ".", wsgi = "pages_app:wsgi", host = "a.example.com", work
 BURST, GRANIAN_IDLE = 100, 30
 
 
-def connections(proxy, column):
+def counted(proxy, column):
     rows = csv.DictReader(proxy.admin("show stat").splitlines())
     return next(int(row[column]) for row in rows if (row["# pxname"], row["svname"]) == ("app-shop", "a-1"))
 
 
-def test_no_connection_of_a_burst_is_left_when_granian_would_close_it(packages, proxy):
+def test_a_connection_is_not_reused_shortly_before_granian_closes_it(packages, proxy):
     with running_worker(proxy, packages, "shop"):
         burst = [Visit(proxy, "shop", "/pay?until=go") for _ in range(BURST)]
-        until(lambda: connections(proxy, "scur") == BURST, "each request has a connection")
+        until(lambda: counted(proxy, "scur") == BURST, "each request has a connection")
         (proxy.folder / "go").touch()
-        deadline = monotonic() + GRANIAN_IDLE - 1
         assert {visit.status() for visit in burst} == {200}
-        assert connections(proxy, "idle_conn_cur") > 0
-        while connections(proxy, "idle_conn_cur"):
-            assert monotonic() < deadline
-            sleep(0.5)
+        assert counted(proxy, "idle_conn_cur") > 0
+        sleep(GRANIAN_IDLE - 8)
+
+        reused = counted(proxy, "reuse")
+        assert Visit(proxy, "shop", "/").status() == 200
+        assert counted(proxy, "reuse") == reused
+
+        # Each thread of the proxy opens a connection, and again if a period ends meanwhile.
+        assert {Visit(proxy, "shop", "/").status() for _ in range(50)} == {200}
+        assert counted(proxy, "reuse") >= reused + 40

@@ -21,8 +21,8 @@ RUN_GUNICORN = "/etc/colonnade/apps/run-gunicorn"
 RUN_GRANIAN = "/etc/colonnade/apps/run-granian"
 WRAPPERS = ("colonnade_forwarded", "colonnade_answers", "colonnade_connections", "colonnade_scoreboard")
 """Modules beside those programs, which wrap the application in them."""
-# Seconds for which an idle connection stays open, longer than HAProxy keeps one: the side that sends requests ends
-# it, so that none is sent into one that is just being ended. gunicorn's own is 2 s, uvicorn's 5.
+# Seconds for which an idle connection stays open. The local proxy has stopped using it by then: see
+# timeouts.WORKER_CONNECTION_REUSE. gunicorn's default is 2 s, and uvicorn's 5 s.
 IDLE = 75
 # In a quoted word systemd undoes C escapes, and replaces what begins with % and $; the shell is to see all of them.
 ESCAPED = str.maketrans({"\\": "\\\\", "'": "\\'", "%": "%%", "$": "$$"})
