@@ -8,6 +8,7 @@ from colonnade.operations.dumps.dump_entries import Batch, Entries, sort_entries
 APP, SUPERUSER = (Entries([Batch(role, ["7"])]) for role in ("web", "postgres"))
 AFTER_ROWS = Entries(after_rows=[Batch("web", ["7"])])
 SUPERUSERS = ("postgres", "the admin")
+LOADERS = {"1259 16500": "web", "2605 16510": "postgres"}
 LAST, NOBODY = Entries(last=["7"]), Entries()
 
 
@@ -28,6 +29,9 @@ LAST, NOBODY = Entries(last=["7"]), Entries()
         ("7; 1259 16440 TABLE public audit postgres", SUPERUSER),
         ("7; 1259 16440 TABLE public audit the admin", SUPERUSER),
         ("7; 1259 16440 TABLE public audit anna", APP),
+        ("7; 1259 16500 TABLE public parent_of_the_apps_table postgres", APP),
+        ("7; 0 16500 TABLE DATA public parent_of_the_apps_table postgres", SUPERUSER),
+        ("7; 2605 16510 CAST - CAST (integer AS text) ", SUPERUSER),
         ("7; 1259 16450 INDEX public orders_day web", APP),
         ("7; 2606 16460 FK CONSTRAINT public orders orders_shop web", APP),
         ("7; 2606 16470 CHECK CONSTRAINT public orders is_paid web", AFTER_ROWS),
@@ -37,12 +41,13 @@ LAST, NOBODY = Entries(last=["7"]), Entries()
     ],
 )
 def test_the_superuser_loads_only_objects_of_superusers_and_privileges_come_last(line, entries):
-    assert sort_entries(f"{line}\n", "web", SUPERUSERS, ["public", "topology"]) == entries
+    assert sort_entries(f"{line}\n", "web", SUPERUSERS, ["public", "topology"], LOADERS) == entries
 
 
 def test_the_owners_take_turns_in_the_order_of_the_dump():
     listing = "".join(f"{n}; 0 0 VIEW public v {owner}\n" for n, owner in enumerate(("web", "web", "postgres", "web")))
-    assert sort_entries(listing, "web", SUPERUSERS).first == [("web", ["0", "1"]), ("postgres", ["2"]), ("web", ["3"])]
+    batches = sort_entries(listing, "web", SUPERUSERS, [], {}).first
+    assert batches == [("web", ["0", "1"]), ("postgres", ["2"]), ("web", ["3"])]
 
 
 @pytest.mark.parametrize(("files", "connections", "locks"), [(300, 100, 6), (14_300, 100, 286), (14_300, 25, 1144)])

@@ -42,6 +42,41 @@ RESET ROLE;
 -- case: a partition that has another owner than its table
 ALTER TABLE events_rest OWNER TO prometheus;
 
+-- case: the app's partition and child of the superuser's tables
+CREATE SCHEMA metering;
+CREATE TABLE metering.readings (id serial, day int, PRIMARY KEY (id, day)) PARTITION BY LIST (day);
+CREATE TABLE monday PARTITION OF metering.readings FOR VALUES IN (1);
+CREATE TABLE tuesday PARTITION OF metering.readings FOR VALUES IN (2);
+INSERT INTO metering.readings (day) VALUES (1), (2);
+ALTER TABLE monday OWNER TO web;
+GRANT SELECT ON metering.readings TO web;
+CREATE TABLE things (n int GENERATED ALWAYS AS IDENTITY);
+CREATE TABLE vehicles () INHERITS (things);
+CREATE TABLE bicycles () INHERITS (vehicles);
+INSERT INTO things DEFAULT VALUES;
+INSERT INTO bicycles VALUES (2);
+ALTER TABLE bicycles OWNER TO web;
+
+-- case: objects without an owner
+CREATE CAST (int AS text) WITH INOUT AS ASSIGNMENT;
+CREATE ACCESS METHOD second_heap TYPE TABLE HANDLER heap_tableam_handler;
+CREATE TEXT SEARCH TEMPLATE plain (LEXIZE = dsimple_lexize);
+CREATE TEXT SEARCH PARSER words (
+    START = prsd_start, GETTOKEN = prsd_nexttoken, END = prsd_end, LEXTYPES = prsd_lextype
+);
+CREATE TRANSFORM FOR int LANGUAGE sql (TO SQL WITH FUNCTION int4recv(internal));
+
+-- case: objects that only a superuser can make, and that the app has been given
+CREATE FUNCTION raw_product(int, int) RETURNS int LANGUAGE internal AS 'int4mul';
+ALTER FUNCTION raw_product OWNER TO web;
+CREATE FUNCTION is_one(int) RETURNS bool LEAKPROOF RETURN $1 = 1;
+ALTER FUNCTION is_one OWNER TO web;
+CREATE FUNCTION unlogged() RETURNS int SET log_statement = none RETURN 1;
+ALTER FUNCTION unlogged OWNER TO web;
+CREATE OPERATOR CLASS hashed FOR TYPE int USING hash AS OPERATOR 1 =, FUNCTION 1 hashint4(int);
+ALTER OPERATOR CLASS hashed USING hash OWNER TO web;
+ALTER OPERATOR FAMILY hashed USING hash OWNER TO web;
+
 -- case: an event trigger
 CREATE FUNCTION note() RETURNS event_trigger SECURITY DEFINER LANGUAGE plpgsql
 AS 'BEGIN INSERT INTO public.audit (tag) VALUES (tg_tag); END';

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-ENTRY = re.compile(r"(?P<number>\d+); \d+ \d+ (?P<what>.*)")
+ENTRY = re.compile(r"(?P<number>\d+); (?P<id>\d+ \d+) (?P<what>.*)")
 """A line of `pg_restore --list`, such as `215; 1259 16386 TABLE public orders web`. It ends with the owner."""
 SUPERUSER = "postgres"
 # They would refuse or change rows.
@@ -36,8 +36,13 @@ class Entries:
         return [number for batch in self.first if batch.role == role for number in batch.numbers]
 
 
-def sort_entries(listing: str, app: str, superusers: Collection[str], schemas: Collection[str] = ()) -> Entries:
-    """Sorts the lines of `pg_restore --list`. The new database has `schemas` already."""
+def sort_entries(
+    listing: str, app: str, superusers: Collection[str], schemas: Collection[str], loaders: Mapping[str, str]
+) -> Entries:
+    """Sorts the lines of `pg_restore --list`. The new database has `schemas` already.
+
+    `loaders` has the role that loads an object whatever its owner, by an id such as `1259 16386`.
+    """
     entries = Entries()
     owners = tuple(f" {role}" for role in superusers)
     created = {f"SCHEMA - {name}" for name in schemas}
@@ -47,7 +52,8 @@ def sort_entries(listing: str, app: str, superusers: Collection[str], schemas: C
             entries.last.append(number)
         elif what.rpartition(" ")[0] not in created:
             batches = entries.after_rows if what.startswith(AFTER_ROWS) else entries.first
-            _append(batches, SUPERUSER if what.endswith(owners) else app, number)
+            role_by_owner = SUPERUSER if what.endswith(owners) else app
+            _append(batches, loaders.get(entry["id"], role_by_owner), number)
     return entries
 
 

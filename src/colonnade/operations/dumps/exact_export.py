@@ -22,6 +22,7 @@ from colonnade.remote.waiting import waiting_for
 
 DESCRIBE = sql_script("operations/dumps", "exact-describe")
 OWNERS = sql_script("operations/dumps", "exact-owners")
+LOADERS = sql_script("operations/dumps", "exact-loaders")
 SET_ASIDE = sql_script("operations/dumps", "exact-set-aside")
 PIN_SEARCH_PATH = sql_script("operations/dumps", "exact-pin-search-path")
 MARK_CONSTRAINTS = sql_script("operations/dumps", "exact-mark-constraints")
@@ -61,7 +62,7 @@ class Owners:
     statements: list[str]
     """They give the objects that the app's user has loaded to their owners."""
     writable_schemas: list[str]
-    """The schemas with an object whose owner is no superuser."""
+    """The schemas with an object that the app's user loads."""
 
 
 @dataclass(frozen=True)
@@ -69,6 +70,8 @@ class ExactDump:
     folder: Path
     traits: Traits
     owners: Owners
+    loaders: dict[str, str]
+    """The role that loads an object whatever its owner: see `sort_entries`."""
     filled_views: list[str]
     cron_jobs: list[Any]
 
@@ -90,8 +93,9 @@ async def export_exactly(copy: Remote, app: str, folder: Path, log: Log) -> Exac
     if traits.prepared:
         log(f"warning: transactions that were prepared then are rolled back: {', '.join(traits.prepared)}")
     cron_jobs = await original.records("SELECT to_json(job) FROM cron.job") if CRON in traits.extensions else []
-    owners = Owners(**json.loads(await original.ask(OWNERS, app=app)))
-    dump = ExactDump(folder, traits, owners, relations.filled_views, cron_jobs)
+    loaders = dict(await original.records(LOADERS, app=app))
+    owners = Owners(**json.loads(await original.ask(OWNERS, app=app, loaders=json.dumps(loaders))))
+    dump = ExactDump(folder, traits, owners, loaders, relations.filled_views, cron_jobs)
     await original.ask(SET_ASIDE, app=app, aside=IMPORT_DATABASE)
     with waiting_for(server_lines(log), app, "the dump"):
         await _save_files(copy, dump)

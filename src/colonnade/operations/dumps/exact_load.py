@@ -1,7 +1,7 @@
 """Loads what exact_export.py has saved into the import's database: docs/design/backups.md.
 
 Loading an object can run its owner's code. So the superuser loads only the objects of superusers, and the app's user
-loads all others. The superuser sets flags, owners and privileges.
+loads all others; exact-loaders.sql has the exceptions. The superuser sets flags, owners and privileges.
 """
 
 from __future__ import annotations
@@ -153,7 +153,8 @@ class _Load:
 
     async def _read_entries(self, file: Path, superusers: Collection[str]) -> Entries:
         listing = await self._feed(f"{AS_POSTGRES} pg_restore --list", b"", file)
-        return sort_entries(listing, self.app.name, superusers, await self.database.records(SCHEMAS))
+        schemas = await self.database.records(SCHEMAS)
+        return sort_entries(listing, self.app.name, superusers, schemas, self.dump.loaders)
 
     async def _load(self, file: Path, role: str, entries: Sequence[str]) -> None:
         """Loads these entries of the file as the role. The app's user owns all that it loads."""

@@ -18,6 +18,7 @@ WITH owned (catalog_name, id, owner_id) AS (
 dumped AS (
     SELECT
         owned.owner_id,
+        :'loaders'::jsonb ->> format('%s %s', owned.catalog_name::regclass::oid, owned.id) AS loader,
         identified.*
     FROM owned, pg_identify_object(owned.catalog_name::regclass, owned.id, 0) AS identified
     WHERE
@@ -47,6 +48,6 @@ SELECT
             SELECT DISTINCT nspname FROM dumped
             INNER JOIN pg_namespace ON dumped.schema = quote_ident(nspname)
             INNER JOIN pg_roles ON dumped.owner_id = pg_roles.oid
-            WHERE NOT rolsuper
+            WHERE NOT rolsuper OR loader = :'app'
         )
     ) AS owners;
