@@ -58,6 +58,9 @@ UPGRADE = Area(
     "model/document_versions design/older_defaults onhost/steps/older_defaults",
 )
 
+ENDPOINTS = "components/local_proxy/files/etc/colonnade/endpoints"
+ADMISSION_RULES = ("admission", "overload-rule", "queue-rule", "slot-rule", "pages", "slowdown")
+
 AREAS = {
     "advice": Area(
         _in("advice", "database etcd_full on_servers"),
@@ -269,7 +272,8 @@ AREAS = {
         "observe/app_outages observe/visitors observe/connections */status_report onhost/steps/visitor_results "
         "components/patroni/scripts/integer-keys operations/deploy/free_connections drill/*overload drill/fault/flood "
         "operations/deploy/scripts/unused-connections onhost/programs/app/abandoned_ onhost/programs/app/worker_ "
-        "onhost/programs/databases/*connection onhost/programs/databases/long_work onhost/programs/databases/watch_",
+        "onhost/programs/databases/*connection onhost/programs/databases/long_work onhost/programs/databases/watch_ "
+        + " ".join(f"{ENDPOINTS}/{name}" for name in ADMISSION_RULES),
         alone=True,
     ),
     "own-python": Area(

@@ -17,7 +17,6 @@ from tests.advice.runbooks import ADVICE, Advice, advice_in
 from tests.docs.pages import ROOT
 from tests.test_mechanisms import strings
 
-NOT_RUN = {"celery purge": "an example of the app's own command"}
 # Steps whose faults need a site of their own.
 RUN_ELSEWHERE = {
     "/etc/colonnade/patroni/copy-anew": "tests/lab/healing/test_corruption.py",
@@ -50,7 +49,7 @@ def steps_without_test(advice: list[Advice]) -> list[Advice]:
         for step in advice
         if step.is_step and not step.is_of_colonnade
         if not any(runbook == step.runbook and words in step.text for runbook, words in taken)
-        if not any(words in step.text for words in (*NOT_RUN, *RUN_ELSEWHERE))
+        if not any(words in step.text for words in RUN_ELSEWHERE)
     ]
 
 
@@ -99,7 +98,7 @@ def test_each_command_of_colonnade_in_a_runbook_runs_on_machines():
 
 
 def test_no_exception_outlives_its_advice():
-    assert [words for words in (*NOT_RUN, *RUN_ELSEWHERE) if not any(words in each.text for each in ADVICE)] == []
+    assert [words for words in RUN_ELSEWHERE if not any(words in each.text for each in ADVICE)] == []
     assert [
         path for words, path in RUN_ELSEWHERE.items() if words.split("/")[-1] not in (ROOT / path).read_text()
     ] == []

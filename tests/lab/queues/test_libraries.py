@@ -16,6 +16,7 @@ from uuid import uuid4
 
 import pytest
 
+from tests.advice.runbooks import advised
 from tests.lab.conftest import standing
 from tests.lab.curl import asked
 from tests.lab.database import PATRONICTL, sql
@@ -34,6 +35,12 @@ for job_id in queue.intermediate_queue.get_job_ids() + queue.failed_job_registry
     job = queue.fetch_job(job_id)
     if not job.started_at:
         print(job.args)
+"""
+FORGOTTEN_TASKS = """
+import os, redis
+from shop.tasks import by_celery
+by_celery.apply_async(["forgotten"], queue="unused")
+print("waiting:", redis.from_url(os.environ["REDIS_URL"]).llen("unused"))
 """
 DRILL = """
 [apps.web.drill]
@@ -180,6 +187,15 @@ def test_a_process_whose_health_command_fails_is_replaced(site: LabSite) -> None
     on(site, "a", f"systemctl kill --signal=STOP {unit}")
     until(lambda: unit not in on(site, "a", listed), "the frozen loop stays", 240)
     require_all_work(site, site.primary("patroni"))
+
+
+def test_the_runbooks_command_empties_a_queue_that_no_worker_takes(site: LabSite) -> None:
+    add_task = ("exec", "-e", "lab", "--", "python", "manage.py", "shell", "-c", FORGOTTEN_TASKS)
+    site.run(*add_task)
+    assert "waiting: 2" in site.run(*add_task).stdout
+    purge = advised("QueueStuck", "purge", MODULE="shop", NAME="unused").removeprefix("colonnade exec")
+    site.run("exec", "-e", "lab", *purge.split())
+    assert "waiting: 1" in site.run(*add_task).stdout
 
 
 def test_a_drill_asks_whether_the_accepted_work_was_done(site: LabSite) -> None:

@@ -175,7 +175,7 @@ function Overload:is_crowded(now)
 end
 
 -- Slow answers beside a crowd are an overload. Without a crowd, a service for which the pages wait may have become slower.
-function Overload:end_open_round(is_slow, is_crowded, has_queue, now)
+function Overload:end_open_round(is_slow, has_queue, now)
     -- The quick answers come first, so a usual time is too short until all requests that teach it are answered.
     local is_learning = self.young.first and self.young.first.slowdown
     if is_slow and is_learning then
@@ -183,7 +183,7 @@ function Overload:end_open_round(is_slow, is_crowded, has_queue, now)
     elseif is_slow and has_queue and self.young.length > 2 * self.least then
         self.needed = now
         self.too_many = self.young.length
-        self.is_saturated = is_crowded
+        self.is_saturated = self.has_crowd
         self:begin_trial(now)
     elseif self.slowdown > AS_USUAL then
         -- More requests make it clear whether they are the cause.
@@ -218,7 +218,7 @@ function Overload:end_round(has_queue, now)
         round:make_usual()
     end
     if self.state == "open" then
-        self:end_open_round(is_slow, self.has_crowd, has_queue, now)
+        self:end_open_round(is_slow, has_queue, now)
     elseif has_queue then
         self:adjust(slowdown, chance)
     end
