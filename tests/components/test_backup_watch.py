@@ -157,6 +157,11 @@ def test_the_wal_since_the_newest_good_backup_stays_on_a_full_disk(letters, kept
     assert counts(retention(history(letters), bool, 9 * DAY, newest_wal=True)) == kept
 
 
+def test_a_diff_without_its_own_wal_replaces_no_older_wal_on_a_full_disk() -> None:
+    options = retention(history("FD"), lambda backup: backup["type"] == "full", 9 * DAY, newest_wal=True)
+    assert counts(options) == [1, 2]
+
+
 def test_a_full_backup_without_its_own_wal_replaces_no_older_one() -> None:
     assert counts(retention(history("FF"), lambda backup: backup["archive"]["stop"] != segment(2), 9 * DAY)) == [2]
 
@@ -208,6 +213,11 @@ def test_a_marked_backup_is_not_repeated_by_the_watcher() -> None:
     assert gauges["colonnade_backup_newest_timestamp_seconds"] == 3 * DAY
 
 
+def test_a_backup_is_due_at_once_if_there_is_none_or_its_wal_has_a_gap() -> None:
+    assert is_due([], WAL, 0, DAY)
+    assert is_due(history("F"), archived(segment(1), segment(3)), 0, DAY + 1)
+
+
 def test_a_backup_that_failed_is_tried_again_after_an_hour() -> None:
     backups, failed_at = history("F"), DAY + HOUR
     assert gauges_of(backups, WAL, failed_at)["colonnade_backup_failed"]
@@ -236,6 +246,7 @@ SUNDAY, MONDAY = (datetime(2026, 12, day, 12).timestamp() for day in (20, 21))
 )
 def test_a_full_backup_is_made_weekly_and_after_a_marked_one(letters, now, has_source, chosen) -> None:
     assert choose_type(history(letters, now - HOUR), "", now, has_source=has_source) == chosen
+    assert choose_type(history(letters, now - HOUR), "full", now, has_source=has_source) == "full"
 
 
 @pytest.mark.parametrize(

@@ -64,10 +64,9 @@ def test_the_log_names_the_file_of_the_segment():
     ("is_follower", "checks", "priority"), [(True, 0, 0), (True, 1, 0), (True, 2, None), (False, 0, None)]
 )
 def test_a_corrupt_replica_is_the_last_resort(is_follower, checks, priority):
-    assert (
-        tags({"global/1262": 0}, is_follower=is_follower, checks_without_leader=checks).get("failover_priority")
-        == priority
-    )
+    mark = tags({"global/1262": 0}, is_follower=is_follower, checks_without_leader=checks)
+    assert mark.pop("failover_priority", None) == priority
+    assert mark == {"corrupt": {"global/1262": 0}, "noloadbalance": True}
 
 
 @pytest.mark.parametrize(

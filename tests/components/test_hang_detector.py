@@ -69,6 +69,7 @@ def ran(settings: Settings) -> str:
         pytest.param(15, 15, 15, False, True, id="all processes are stopped"),
         pytest.param(15, 15, 15, True, True, id="the disk hangs"),
         pytest.param(15, 15, 12, False, True, id="etcd learns late of the last WAL"),
+        pytest.param(15, 15, 7, False, False, id="WAL has advanced within half of the time"),
         pytest.param(60, 1, 60, True, False, id="a busy postmaster, and only reads"),
         pytest.param(60, 14, 60, True, False, id="the kept session is slow too"),
         pytest.param(60, 15, 60, True, True, id="it freezes during an overload"),
@@ -80,6 +81,11 @@ def ran(settings: Settings) -> str:
 )
 def test_a_primary_is_frozen_if_nothing_shows_that_it_commits(waited, own_commit, wal, postmaster_works, verdict):
     assert is_frozen(Evidence(waited, own_commit, wal, postmaster_works), 15) == verdict
+
+
+@pytest.mark.parametrize(("waited", "pause"), [(3, 1), (14.75, 0.25), (15, 1), (40, 1)])
+def test_one_look_falls_on_the_end_of_the_patience(waited, pause):
+    assert hang_detector.until_next_look(waited, 15) == pause
 
 
 @pytest.mark.parametrize(

@@ -3,7 +3,7 @@
 import pytest
 
 from colonnade.onhost.programs.app.abandoned_requests import Waiting, find_abandoned, update_late
-from colonnade.onhost.programs.app.watched_worker import waited_seconds
+from colonnade.onhost.programs.app.watched_worker import LEAST_UPLOAD, has_worked, waited_seconds
 from colonnade.onhost.programs.databases.long_work import Connection, describe_end, find_harmful, is_runaway
 
 TIMEOUT = 60
@@ -120,6 +120,20 @@ def test_a_short_timeout_does_not_make_every_request_late(age, is_late):
 )
 def test_a_client_waits_if_it_has_sent_the_last_data(counts, seconds):
     assert waited_seconds(counts) == seconds
+
+
+@pytest.mark.parametrize(
+    ("after", "verdict"),
+    [
+        pytest.param({"old": (500, 90)}, False, id="nothing has moved"),
+        pytest.param({"old": (501, 90)}, True, id="an answer"),
+        pytest.param({"old": (500, 90 + LEAST_UPLOAD)}, False, id="what the server reads while the app hangs"),
+        pytest.param({"old": (500, 91 + LEAST_UPLOAD)}, True, id="an upload"),
+        pytest.param({"new": (3000, 500)}, False, id="the handshake of a new connection"),
+    ],
+)
+def test_a_worker_has_worked_if_it_has_answered_or_read_an_upload(after, verdict):
+    assert has_worked({"old": (500, 90)}, after) is verdict
 
 
 def test_the_log_says_what_has_ended_and_why():

@@ -63,3 +63,12 @@ def test_customers_own_problems_are_no_danger(symptom, late, last_signed):
     for name in NAMES[:late]:
         vars(registry.domains[name]).update(symptom)
     assert dangers_of(registry, "web", certificates, NOW)["unrenewed"] == Danger()
+
+
+def test_two_refused_renewals_are_a_danger_of_their_own_app_also_behind_a_name_without_certificate():
+    registry, certificates = listed(NAMES[:3]), dict.fromkeys(NAMES[1:3], signed(80))
+    for name in certificates:
+        registry.domains[name].refusals = 9
+    assert dangers_of(registry, "web", certificates, NOW)["unrenewed"] == Danger(2, signed(80).end)
+    registry.take_list("api", [], SITE, NOW)
+    assert dangers_of(registry, "api", certificates, NOW)["unrenewed"] == Danger()
