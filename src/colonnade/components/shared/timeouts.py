@@ -36,7 +36,7 @@ ONLY_SERVER_CHECK = 5
 ONLY_SERVER_WORKER_CHECK = 2
 """The same for a worker. An app with a disk is checked as on other sites: its restart waits for the next check."""
 WORKER_CONNECTION_REUSE = 20
-"""A connection to a Python worker gets new requests for at most so long. granian closes an idle connection after 30 s."""
+"""A connection to a Python worker gets new requests for at most so long. granian closes an idle one after 30 s."""
 
 LONGEST_STALL = NO_PRIMARY + 10
 """With `limit_requests`, requests wait for a slot through a stall of this length, such as the slowest failover."""
