@@ -176,9 +176,12 @@ async def _lock_and_execute(
 
 
 def _serving_apps(state: SiteState) -> list[AppServers]:
-    """Returns the servers of each app that can have visitors. A standby has none."""
+    """Returns the servers of each app that has a release for visitors. A standby has no visitors."""
+    if state.stands_by:
+        return []
     layout = state.design.layout
-    return [] if state.stands_by else [AppServers(layout, state.fleet, app) for app in layout.site.apps]
+    deployed = {name for server in state.actual.values() for name in server.releases}
+    return [AppServers(layout, state.fleet, app) for app in layout.site.apps if app.name in deployed]
 
 
 async def _try_bucket(session: Session, server: Remote | None) -> None:

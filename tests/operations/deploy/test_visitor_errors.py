@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from unittest.mock import AsyncMock
 
 import pytest
@@ -83,9 +84,10 @@ def test_a_command_waits_only_for_what_is_unclear(periods, seconds):
     assert next(elapsed for elapsed in range(60) if has_seen_enough(periods, elapsed)) == seconds
 
 
-@pytest.mark.parametrize("words", [("deploy",), ("apply", "--yes"), ("restart",), ("rollback", "--app", "web")])
-def test_each_command_warns_of_new_errors_and_ends_with_0(steps, monkeypatch, words):
+def printed_by(steps, monkeypatch, words, releases):
+    """Runs a command after which all requests fail, on servers with these releases. Returns its lines."""
     terminal, printed = Terminal(steps), []
+    terminal.actual = {name: replace(actual, releases=releases) for name, actual in terminal.actual.items()}
     steps.spec.write_text(SPEC + "drain = 77\n")
     for module, step in ((restart, "restart_app"), (rollback, "return_to")):
         steps.around(module, "recorded_run", AsyncMock())
@@ -99,5 +101,16 @@ def test_each_command_warns_of_new_errors_and_ends_with_0(steps, monkeypatch, wo
     for module in (errors_verdict, visitor_errors):
         monkeypatch.setattr(module, "LOOK_EVERY", 0.01)
     terminal.run(*words)
+    assert {"deploy", "execute"} & set(terminal.seen)
+    return printed
+
+
+@pytest.mark.parametrize("words", [("deploy",), ("apply", "--yes"), ("restart",), ("rollback", "--app", "web")])
+def test_each_command_warns_of_new_errors_and_ends_with_0(steps, monkeypatch, words):
+    printed = printed_by(steps, monkeypatch, words, {"web": "r0"})
     warning = f"warning: visitors of web get new errors: 5 of 5 requests for POST /pay failed after the {words[0]}"
     assert any(line.startswith(warning) for line in printed), printed
+
+
+def test_apply_blames_no_setting_for_the_errors_of_an_app_without_a_release(steps, monkeypatch):
+    assert not [line for line in printed_by(steps, monkeypatch, ("apply", "--yes"), {}) if "errors" in line]

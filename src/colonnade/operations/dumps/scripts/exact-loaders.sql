@@ -8,19 +8,19 @@ WITH RECURSIVE superusers AS (
 parents (id) AS (
     SELECT inhparent FROM pg_inherits
     INNER JOIN pg_class ON inhrelid = pg_class.oid
-    WHERE relkind IN ('r', 'p', 'f') AND relowner NOT IN (TABLE superusers)
+    WHERE relkind IN ('r', 'p', 'f') AND relowner NOT IN (SELECT oid FROM superusers)
     UNION
     SELECT inhparent FROM pg_inherits
     INNER JOIN parents ON inhrelid = parents.id
 ),
 
 of_app (id) AS (
-    TABLE parents
+    SELECT id FROM parents
     UNION
     -- The sequence of a column must have its table's owner.
     SELECT objid FROM pg_depend
     INNER JOIN pg_sequence ON objid = seqrelid
-    WHERE classid = 'pg_class'::regclass AND refclassid = classid AND refobjid IN (TABLE parents)
+    WHERE classid = 'pg_class'::regclass AND refclassid = classid AND refobjid IN (SELECT id FROM parents)
 ),
 
 -- Only a superuser can make these, so no app can put one here.
