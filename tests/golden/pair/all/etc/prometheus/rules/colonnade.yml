@@ -1203,7 +1203,8 @@ groups:
 
         - If no process takes this queue, add the queue to a worker''s command, and run `colonnade apply`.
 
-        - If the app no longer uses the queue, empty it with your library''s command, such as `celery purge -Q NAME`.'
+        - If the app no longer uses the queue, empty it with your library''s command, such as `colonnade exec -- celery -A
+        MODULE purge -f -Q NAME`.'
 - name: slow
   interval: 1m
   rules:
