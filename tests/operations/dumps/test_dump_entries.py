@@ -32,6 +32,7 @@ LAST, NOBODY = Entries(last=["7"]), Entries()
         ("7; 1259 16500 TABLE public parent_of_the_apps_table postgres", APP),
         ("7; 0 16500 TABLE DATA public parent_of_the_apps_table postgres", SUPERUSER),
         ("7; 2605 16510 CAST - CAST (integer AS text) ", SUPERUSER),
+        ("7; 0 0 SHELL TYPE public cents web", SUPERUSER),
         ("7; 1259 16450 INDEX public orders_day web", APP),
         ("7; 2606 16460 FK CONSTRAINT public orders orders_shop web", APP),
         ("7; 2606 16470 CHECK CONSTRAINT public orders is_paid web", AFTER_ROWS),

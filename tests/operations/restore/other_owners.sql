@@ -57,6 +57,13 @@ INSERT INTO things DEFAULT VALUES;
 INSERT INTO bicycles VALUES (2);
 ALTER TABLE bicycles OWNER TO web;
 
+-- case: the partition of a role that can become a superuser
+CREATE ROLE operators IN ROLE anna;
+CREATE TABLE metering.tariffs (year int) PARTITION BY LIST (year);
+CREATE TABLE metering.last_tariffs PARTITION OF metering.tariffs DEFAULT;
+INSERT INTO metering.tariffs VALUES (2026);
+ALTER TABLE metering.last_tariffs OWNER TO operators;
+
 -- case: objects without an owner
 CREATE CAST (int AS text) WITH INOUT AS ASSIGNMENT;
 CREATE ACCESS METHOD second_heap TYPE TABLE HANDLER heap_tableam_handler;
@@ -76,6 +83,22 @@ ALTER FUNCTION unlogged OWNER TO web;
 CREATE OPERATOR CLASS hashed FOR TYPE int USING hash AS OPERATOR 1 =, FUNCTION 1 hashint4(int);
 ALTER OPERATOR CLASS hashed USING hash OWNER TO web;
 ALTER OPERATOR FAMILY hashed USING hash OWNER TO web;
+CREATE TYPE cents;
+CREATE FUNCTION cents_in(cstring) RETURNS cents IMMUTABLE STRICT LANGUAGE internal AS 'int4in';
+CREATE FUNCTION cents_out(cents) RETURNS cstring IMMUTABLE STRICT LANGUAGE internal AS 'int4out';
+CREATE TYPE cents (INPUT = cents_in, OUTPUT = cents_out, LIKE = int);
+ALTER TYPE cents OWNER TO web;
+CREATE TYPE undefined;
+ALTER TYPE undefined OWNER TO web;
+CREATE TYPE span;
+CREATE FUNCTION span_canonical(span) RETURNS span IMMUTABLE STRICT LANGUAGE internal AS 'int4range_canonical';
+CREATE TYPE span AS RANGE (SUBTYPE = int, CANONICAL = span_canonical);
+ALTER TYPE span OWNER TO web;
+CREATE TABLE fees AS SELECT '5'::cents AS fee;
+ALTER TABLE fees OWNER TO web;
+CREATE FUNCTION second_handler() RETURNS language_handler LANGUAGE c AS '$libdir/plpgsql', 'plpgsql_call_handler';
+CREATE TRUSTED LANGUAGE second_plpgsql HANDLER second_handler;
+ALTER LANGUAGE second_plpgsql OWNER TO web;
 
 -- case: an event trigger
 CREATE FUNCTION note() RETURNS event_trigger SECURITY DEFINER LANGUAGE plpgsql

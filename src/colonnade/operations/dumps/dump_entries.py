@@ -10,6 +10,8 @@ from typing import NamedTuple
 ENTRY = re.compile(r"(?P<number>\d+); (?P<id>\d+ \d+) (?P<what>.*)")
 """A line of `pg_restore --list`, such as `215; 1259 16386 TABLE public orders web`. It ends with the owner."""
 SUPERUSER = "postgres"
+# Only a superuser can announce a type, and the entry has no id.
+SHELL_TYPE = "SHELL TYPE "
 # They would refuse or change rows.
 AFTER_ROWS = ("CHECK CONSTRAINT ", "TRIGGER ", "ROW SECURITY ")
 # These statements call no function of the app, and may name objects of extensions or of pg_catalog.
@@ -52,8 +54,8 @@ def sort_entries(
             entries.last.append(number)
         elif what.rpartition(" ")[0] not in created:
             batches = entries.after_rows if what.startswith(AFTER_ROWS) else entries.first
-            role_by_owner = SUPERUSER if what.endswith(owners) else app
-            _append(batches, loaders.get(entry["id"], role_by_owner), number)
+            usual_role = SUPERUSER if what.endswith(owners) or what.startswith(SHELL_TYPE) else app
+            _append(batches, loaders.get(entry["id"], usual_role), number)
     return entries
 
 

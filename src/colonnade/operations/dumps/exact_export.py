@@ -23,6 +23,7 @@ from colonnade.remote.waiting import waiting_for
 DESCRIBE = sql_script("operations/dumps", "exact-describe")
 OWNERS = sql_script("operations/dumps", "exact-owners")
 LOADERS = sql_script("operations/dumps", "exact-loaders")
+SUPERUSERS = sql_script("operations/dumps", "exact-superusers")
 SET_ASIDE = sql_script("operations/dumps", "exact-set-aside")
 PIN_SEARCH_PATH = sql_script("operations/dumps", "exact-pin-search-path")
 MARK_CONSTRAINTS = sql_script("operations/dumps", "exact-mark-constraints")
@@ -93,8 +94,11 @@ async def export_exactly(copy: Remote, app: str, folder: Path, log: Log) -> Exac
     if traits.prepared:
         log(f"warning: transactions that were prepared then are rolled back: {', '.join(traits.prepared)}")
     cron_jobs = await original.records("SELECT to_json(job) FROM cron.job") if CRON in traits.extensions else []
-    loaders = dict(await original.records(LOADERS, app=app))
-    owners = Owners(**json.loads(await original.ask(OWNERS, app=app, loaders=json.dumps(loaders))))
+    superusers = json.dumps(await original.records(SUPERUSERS))
+    loaders = dict(await original.records(LOADERS, app=app, superusers=superusers))
+    owners = Owners(
+        **json.loads(await original.ask(OWNERS, app=app, superusers=superusers, loaders=json.dumps(loaders)))
+    )
     dump = ExactDump(folder, traits, owners, loaders, relations.filled_views, cron_jobs)
     await original.ask(SET_ASIDE, app=app, aside=IMPORT_DATABASE)
     with waiting_for(server_lines(log), app, "the dump"):

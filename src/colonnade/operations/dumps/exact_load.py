@@ -22,12 +22,18 @@ from colonnade.model.scripts import shell_script, sql_script
 from colonnade.operations.dumps.ask_database import Database, site_database
 from colonnade.operations.dumps.dump_entries import SUPERUSER, Batch, Entries, sort_entries
 from colonnade.operations.dumps.dump_files import unpacked
-from colonnade.operations.dumps.exact_export import MARK_CONSTRAINTS, MARK_VIEWS, MARKER, PLAIN_COLUMNS, ExactDump
+from colonnade.operations.dumps.exact_export import (
+    MARK_CONSTRAINTS,
+    MARK_VIEWS,
+    MARKER,
+    PLAIN_COLUMNS,
+    SUPERUSERS,
+    ExactDump,
+)
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.login import unreachable
 
 MISSING_ROLES = sql_script("operations/dumps", "exact-missing-roles")
-SUPERUSERS = sql_script("operations/dumps", "exact-superusers")
 LACKING_RIGHTS = sql_script("operations/dumps", "exact-lacking-rights")
 SUSPEND_INDEXES = sql_script("operations/dumps", "exact-suspend-indexes")
 MARK_FOREIGN_KEYS = sql_script("operations/dumps", "exact-mark-foreign-keys")

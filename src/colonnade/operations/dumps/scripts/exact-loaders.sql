@@ -1,7 +1,7 @@
 -- Prints the objects for which the owner does not decide who loads them: the catalog and number of each, and the role.
 -- noqa: disable=AL03,LT09,LT11,LT14,RF02,RF03,RF04,ST06
 WITH RECURSIVE superusers AS (
-    SELECT oid FROM pg_roles WHERE rolsuper
+    SELECT oid FROM pg_roles WHERE :'superusers'::jsonb ? rolname
 ),
 
 -- Only a table's owner can give it a partition or a child.
@@ -31,7 +31,10 @@ of_superuser (catalog, id) AS (
     UNION ALL SELECT tableoid, oid FROM pg_opfamily
     UNION ALL SELECT tableoid, oid FROM pg_ts_parser
     UNION ALL SELECT tableoid, oid FROM pg_ts_template
-    UNION ALL SELECT tableoid, oid FROM pg_type WHERE typtype = 'b' AND typarray <> 0
+    UNION ALL SELECT tableoid, oid FROM pg_type
+    WHERE
+        (typtype = 'b' AND typarray <> 0) OR NOT typisdefined
+        OR oid IN (SELECT rngtypid FROM pg_range WHERE rngcanonical::oid <> 0)
     UNION ALL
     SELECT tableoid, oid FROM pg_proc
     WHERE

@@ -47,7 +47,6 @@ SELECT
         'writable_schemas', array(
             SELECT DISTINCT nspname FROM dumped
             INNER JOIN pg_namespace ON dumped.schema = quote_ident(nspname)
-            INNER JOIN pg_roles ON dumped.owner_id = pg_roles.oid
-            WHERE NOT rolsuper OR loader = :'app'
+            WHERE NOT :'superusers'::jsonb ? pg_get_userbyid(owner_id) OR loader = :'app'
         )
     ) AS owners;
