@@ -114,3 +114,20 @@ def test_each_command_warns_of_new_errors_and_ends_with_0(steps, monkeypatch, wo
 
 def test_apply_blames_no_setting_for_the_errors_of_an_app_without_a_release(steps, monkeypatch):
     assert not [line for line in printed_by(steps, monkeypatch, ("apply", "--yes"), {}) if "errors" in line]
+
+
+def test_a_first_release_is_not_blamed_for_the_errors_from_before_it_was_live(steps, monkeypatch):
+    terminal, printed, unread = Terminal(steps), [], [[pay(5, 5)]]
+    terminal.app_state.live = ""
+
+    async def read(log):
+        return unread.pop() if unread and "deploy" in terminal.seen else []
+
+    monkeypatch.setattr(VisitorLog, "read", read)
+    monkeypatch.setattr(cli_session, "print_progress", printed.append)
+    for module in (errors_verdict, visitor_errors):
+        monkeypatch.setattr(module, "LOOK_EVERY", 0.01)
+        monkeypatch.setattr(module, "LONGEST", 0.05)
+    terminal.run("deploy")
+    assert not unread
+    assert not [line for line in printed if "errors" in line]

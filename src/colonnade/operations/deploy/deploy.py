@@ -66,7 +66,7 @@ async def deploy(
     async with open_apps(deployer, "deploy", [app for app, _ in built], options.reachable) as all_releases:
         deploys = await survey_apps(built, all_releases)
         steps_back = await ask_questions(deployer, deploys, options.questions, applied=options.applied)
-        visitors = await read_visitors(step.releases.servers for step in deploys)
+        visitors = await read_visitors(step.releases.servers for step in deploys if step.state.live)
         own_assets = await read_own_assets(deploys)
         for step in deploys:
             # A question or another app's deploy takes time, after which the servers are surveyed again.
@@ -78,6 +78,8 @@ async def deploy(
             await save_in_bucket(deployer, step.releases, replace(step.bundle, release=live))
             on_live(Deployed(step.app.name, live, shipped is not None, seconds, step.bundle.private))
         await report_own_assets(own_assets, deployer.operator.log)
+        # Until its first release is live, all visitors of an app get errors.
+        visitors += await read_visitors(step.releases.servers for step in deploys if not step.state.live)
         await report_errors(visitors, "deploy", deployer.operator.log)
 
 

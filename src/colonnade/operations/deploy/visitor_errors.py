@@ -41,7 +41,7 @@ class AppVisitors:
 
 
 async def read_visitors(all_servers: Iterable[AppServers]) -> list[AppVisitors]:
-    """Reads what the visitors of each app got in the last minute. A command calls this before its first change."""
+    """Reads what the visitors of each app got in the last minute. Later errors are compared with these."""
     logs = [VisitorLog(servers) for servers in all_servers]
     return [AppVisitors(log, Periods(await log.read())) for log in logs]
 
