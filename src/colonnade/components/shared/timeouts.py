@@ -37,6 +37,8 @@ ONLY_SERVER_WORKER_CHECK = 2
 """The same for a worker. An app with a disk is checked as on other sites: its restart waits for the next check."""
 WORKER_CONNECTION_REUSE = 20
 """A connection to a Python worker gets new requests for at most so long. granian closes an idle one after 30 s."""
+PROXY_KEEPALIVE_IDLE, PROXY_KEEPALIVE_INTERVAL, PROXY_KEEPALIVE_PROBES = 60, 10, 6
+"""nginx closes no idle connection of a proxy. These probes end the connections of a lost proxy after two minutes."""
 
 LONGEST_STALL = NO_PRIMARY + 10
 """With `limit_requests`, requests wait for a slot through a stall of this length, such as the slowest failover."""
