@@ -9,6 +9,8 @@ import pytest
 
 from colonnade.apply.plan import make_plan
 from colonnade.components.app.workers import port
+from colonnade.components.shared.concurrency import kept_connections
+from colonnade.components.shared.postgres.connections import budgets
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import UserError
 from colonnade.model.resources import Directory, File, Program, Unit, User
@@ -138,6 +140,7 @@ def an_app_changes_nothing_of_another(generated, design, random):
     staying = random.choice([name for name in generated.spec["apps"] if name != removed])
     # Rules of the load balancers name hosts of apps.
     site = {key: value for key, value in generated.spec.items() if key not in ("access", "rate_limits", "redirects")}
+    site["apps"] = {**site["apps"], staying: with_its_connections(design.layout, staying, site["apps"][staying])}
 
     def without(*names):
         apps = {name: app for name, app in site["apps"].items() if name not in names}
@@ -147,6 +150,14 @@ def an_app_changes_nothing_of_another(generated, design, random):
     own = resources(whole).keys() - resources(without(staying)).keys()
     assert own
     assert {key for key in changed(whole, without(removed)) & own if not SHARES.fullmatch(key[2])} == set()
+
+
+def with_its_connections(layout, name, table):
+    """Return the app's table with its share of the site's connections stated, if its workers are told that share."""
+    (app,) = (app for app in layout.site.apps if app.spec_name == name)
+    if not kept_connections(layout, app):
+        return table
+    return {**table, "database": {**table["database"], "connections": budgets(layout)[app.name].limit}}
 
 
 def on_running_site(design, spec):
