@@ -153,7 +153,7 @@ def an_app_changes_nothing_of_another(generated, design, random):
 
 
 def with_its_connections(layout, name, table):
-    """Return the app's table with its share of the site's connections stated, if its workers are told that share."""
+    """Return the app's table with a fixed connection limit, if the unit of its workers depends on that limit."""
     (app,) = (app for app in layout.site.apps if app.spec_name == name)
     if not kept_connections(layout, app):
         return table
