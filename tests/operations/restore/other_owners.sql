@@ -64,6 +64,12 @@ CREATE TABLE metering.last_tariffs PARTITION OF metering.tariffs DEFAULT;
 INSERT INTO metering.tariffs VALUES (2026);
 ALTER TABLE metering.last_tariffs OWNER TO operators;
 
+-- case: a role that could become a superuser then, and cannot at the restore
+CREATE ROLE contractor IN ROLE anna;
+CREATE SCHEMA tools;
+CREATE TABLE tools.notes ();
+ALTER TABLE tools.notes OWNER TO contractor;
+
 -- case: objects without an owner
 CREATE CAST (int AS text) WITH INOUT AS ASSIGNMENT;
 CREATE ACCESS METHOD second_heap TYPE TABLE HANDLER heap_tableam_handler;

@@ -132,6 +132,7 @@ def test_a_database_comes_back_with_all_that_a_plain_dump_would_lose_or_fail_at(
     then, moment = contents(server), datetime.now(UTC)
     server.ask(f"{AS_APP}DROP OWNED BY web CASCADE; ALTER DATABASE web RESET ALL")
     server.ask(f'{AS_SUPERUSER}DROP OWNED BY "Book keeping" CASCADE; DROP ROLE "Book keeping"')
+    server.ask("REVOKE anna FROM contractor")
     server.ask("ALTER DATABASE web SET default_transaction_read_only = on")
 
     restore(session, moment)

@@ -16,6 +16,7 @@ from colonnade.components.shared.postgres.extensions import CRON
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, IMPORT_DATABASE
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.scripts import sql_script
+from colonnade.operations.dumps.ask_database import site_database
 from colonnade.operations.dumps.dump_export import copy_database, open_copy, save_dump
 from colonnade.remote.connection import Remote
 from colonnade.remote.waiting import waiting_for
@@ -71,6 +72,8 @@ class ExactDump:
     folder: Path
     traits: Traits
     owners: Owners
+    superusers: list[str]
+    """Today's superusers, and the roles that can become one. A role may have lost that right since the moment."""
     loaders: dict[str, str]
     """The role that loads an object whatever its owner: see `sort_entries`."""
     filled_views: list[str]
@@ -85,7 +88,7 @@ class ExactDump:
         return self.folder / "rows"
 
 
-async def export_exactly(copy: Remote, app: str, folder: Path, log: Log) -> ExactDump:
+async def export_exactly(copy: Remote, primary: Remote, app: str, folder: Path, log: Log) -> ExactDump:
     """Writes the dump's files into the folder, and warns of what they lack."""
     original, relations = await open_copy(copy, app, log)
     traits = Traits(**json.loads(await original.ask(DESCRIBE)))
@@ -94,12 +97,11 @@ async def export_exactly(copy: Remote, app: str, folder: Path, log: Log) -> Exac
     if traits.prepared:
         log(f"warning: transactions that were prepared then are rolled back: {', '.join(traits.prepared)}")
     cron_jobs = await original.records("SELECT to_json(job) FROM cron.job") if CRON in traits.extensions else []
-    superusers = json.dumps(await original.records(SUPERUSERS))
-    loaders = dict(await original.records(LOADERS, app=app, superusers=superusers))
-    owners = Owners(
-        **json.loads(await original.ask(OWNERS, app=app, superusers=superusers, loaders=json.dumps(loaders)))
-    )
-    dump = ExactDump(folder, traits, owners, loaders, relations.filled_views, cron_jobs)
+    superusers = await site_database(primary, "postgres").records(SUPERUSERS)
+    roles = {"app": app, "superusers": json.dumps(superusers)}
+    loaders = dict(await original.records(LOADERS, **roles))
+    owners = Owners(**json.loads(await original.ask(OWNERS, loaders=json.dumps(loaders), **roles)))
+    dump = ExactDump(folder, traits, owners, superusers, loaders, relations.filled_views, cron_jobs)
     await original.ask(SET_ASIDE, app=app, aside=IMPORT_DATABASE)
     with waiting_for(server_lines(log), app, "the dump"):
         await _save_files(copy, dump)

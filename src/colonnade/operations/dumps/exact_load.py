@@ -22,14 +22,7 @@ from colonnade.model.scripts import shell_script, sql_script
 from colonnade.operations.dumps.ask_database import Database, site_database
 from colonnade.operations.dumps.dump_entries import SUPERUSER, Batch, Entries, sort_entries
 from colonnade.operations.dumps.dump_files import unpacked
-from colonnade.operations.dumps.exact_export import (
-    MARK_CONSTRAINTS,
-    MARK_VIEWS,
-    MARKER,
-    PLAIN_COLUMNS,
-    SUPERUSERS,
-    ExactDump,
-)
+from colonnade.operations.dumps.exact_export import MARK_CONSTRAINTS, MARK_VIEWS, MARKER, PLAIN_COLUMNS, ExactDump
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.login import unreachable
 
@@ -76,7 +69,7 @@ class _Load:
         traits = self.dump.traits
         await self._create_missing_roles()
         await self._tell_timescale("timescaledb_pre_restore")
-        superusers = await self.database.records(SUPERUSERS)
+        superusers = self.dump.superusers
         schema = await self._read_entries(self.dump.schema, superusers)
         # Otherwise the file is sent once: the app's user may write the tables of other extensions.
         superuser_has_rows = schema.numbers_of(SUPERUSER) or TIMESCALE in traits.extensions

@@ -100,7 +100,8 @@ class _AppRestore:
         """Saves the app's database of the moment into the folder. The app goes on meanwhile."""
         copy, _ = await make_copy(self.session, self.databases, self.moment, self.request.skip)
         try:
-            return await export_exactly(copy, self.servers.app.name, folder, self.session.log)
+            primary = await find_primary(self.session, self.databases)
+            return await export_exactly(copy, primary, self.servers.app.name, folder, self.session.log)
         finally:
             await copy.run(STOP_COPY)
 
