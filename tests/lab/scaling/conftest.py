@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.lab.conftest import standing
-from tests.lab.sites import EXAMPLES, LabSite
+from tests.lab.sites import EXAMPLES, LabSite, renamed
 
 SPEC = Path(__file__).with_name("colonnade.toml")
 
@@ -21,5 +21,6 @@ def scaling(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
     (folder / "site").mkdir()
     site = LabSite(folder / "site" / "colonnade.toml")
     shutil.copy(SPEC, site.spec)
+    renamed(site.spec)
     with standing(site):
         yield site
