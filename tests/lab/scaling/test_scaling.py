@@ -58,6 +58,8 @@ def test_a_drained_database_hands_over_and_is_not_promoted_until_it_is_brought_b
     make_primary(scaling, "s3")
     scaling.run("drain", "s3", "-e", "lab")
     try:
+        # `drain` ends with the switchover. Patroni starts the former primary as a replica two seconds later.
+        until(lambda: scaling.status()["tiers"]["database"]["alive"] == 3, "s3 does not follow the new primary")
         seen = scaling.answered_status()
         primary = seen["primary"]["patroni"]
         other = {"s1": "s2", "s2": "s1"}[primary]
