@@ -98,7 +98,8 @@ def test_when_the_server_is_lost_callers_get_an_error_the_bot_moves_and_the_inde
         assert asked(search.site, HOST, "/")[0] == 200
         status = search.site.status()
         assert status["verdict"] == "degraded" and not status["tiers"]["search.disk"]["serving"]
-        assert status["tiers"]["shop.tasks"] == {"serving": True, "can_lose": 0, "alive": 1, "total": 2}
+        tasks = status["tiers"]["shop.tasks"]
+        assert tasks == {"serving": True, "can_lose": 0, "can_lose_at_once": 0, "alive": 1, "total": 2}
         assert "nothing could be checked" in deploy(search, "--reachable", check=False).stderr
         await_bot_on(search, "w1")
     until(lambda: titles(search) == ["Dune"], "the index is not back")
