@@ -167,6 +167,7 @@ AREAS = {
         "spec/edge components/haproxy/edge_rules components/haproxy/files/etc/haproxy/rules components/haproxy/logins "
         "components/haproxy/own_requests components/local_proxy/*private model/private_apps "
         "components/haproxy/*page?cache components/local_proxy/files/etc/colonnade/endpoints/page-versions",
+        alone=True,
     ),
     "extensions": Area(
         _in("daemons", "valkey lost_clients") + _in("lab/extensions", "extensions valkey"),
