@@ -23,12 +23,14 @@ from colonnade import lab
 from colonnade.lab import apt_sources, image, nspawn
 from colonnade.operations.deploy.build.app_servers import PACKAGES
 from colonnade.spec.lab_network import lab_network
+from tests.pinned_wheels import download_pinned
 from tests.sites import ROOT
 
 NAME, USER, PASSWORD = "laptop", "dev", "only-for-tests"
 PROMPT = f"password for {USER}: "
 SCRIPTS = Path(__file__).parent
 GIT_URL = "file:///srv/given/colonnade"
+PYTHON = "3.13"
 
 
 @dataclass(frozen=True)
@@ -49,9 +51,10 @@ class Computer:
 
     def download(self, requirements: list[str]) -> None:
         """Gives it uv, and the wheels of colonnade, of the app server and of these requirements."""
-        wheels = ["--python-version=3.13", "--only-binary=:all:", f"--dest={self.given}/wheels"]
-        for wanted in (["--no-deps", "-r", str(ROOT / "requirements.lock")], [*PACKAGES["granian"], *requirements]):
-            subprocess.run([sys.executable, "-m", "pip", "download", "--quiet", *wheels, *wanted], check=True)
+        download_pinned(PYTHON, ROOT / "requirements.lock", self.given / "wheels")
+        options = [f"--python-version={PYTHON}", "--only-binary=:all:", f"--dest={self.given}/wheels"]
+        wanted = [*PACKAGES["granian"], *requirements]
+        subprocess.run([sys.executable, "-m", "pip", "download", "--quiet", *options, *wanted], check=True)
         shutil.copy(uv.find_uv_bin(), self.given)
 
     def publish(self) -> None:
