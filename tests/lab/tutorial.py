@@ -35,14 +35,15 @@ class Step:
 def steps() -> Iterator[Step]:
     for (language, block), (next_language, next_block) in pairwise([*_BLOCKS, ("", "")]):
         if language == "toml":
-            yield Step(_command_to_add_marked_line(block))
+            yield Step(_commands_to_add_marked_lines(block))
         elif language == "sh":
             yield Step(block.removeprefix("cd shop\n"), "" if next_language else next_block)
 
 
-def _command_to_add_marked_line(table: str) -> str:
-    (line,) = re.findall(r"^.*# add this line$", table, re.MULTILINE)
-    return shlex.join(["sed", "-i", rf"/^\[apps.web\]/a {line}", "colonnade.toml"]) + "\n"
+def _commands_to_add_marked_lines(table: str) -> str:
+    lines = re.findall(r"^.*# add this line$", table, re.MULTILINE)
+    assert lines, "the page marks no line of this table"
+    return "".join(shlex.join(["sed", "-i", rf"/^\[apps.web\]/a {line}", "colonnade.toml"]) + "\n" for line in lines)
 
 
 def _without_details(text: str) -> str:
