@@ -17,6 +17,7 @@ from pathlib import Path
 import asyncpg
 
 from colonnade.components.app.migration_guard import PROGRAM
+from colonnade.components.databases.roles import CONNECTIONS, RESERVE
 from colonnade.components.shared.postgres.clients import GUARD
 from colonnade.components.shared.programs import python_program
 from colonnade.components.shared.rendering import render
@@ -137,10 +138,10 @@ def running_database(root: Path, folder: Path) -> Iterator[Database]:
     archive, launcher = python_program(PROGRAM, "app.guard_migration")
     (folder / "guard.zip").write_bytes(archive.data)
     (folder / "guard-migration").write_text(launcher.content.replace(archive.path, "/shared/guard.zip"))
-    reserves = {app: reserve_of(app) for app in APPS}
+    reserves = [(app, reserve_of(app), RESERVE) for app in APPS]
     roles = render(
         "databases",
-        "/etc/colonnade/databases/connections.sql",
+        CONNECTIONS,
         guard=GUARD,
         budgets={},
         names=[],
