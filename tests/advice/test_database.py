@@ -154,8 +154,10 @@ def test_bloat(doctor, primary, rows):
     from_two_megabytes = ("131072", "256")
     primary.sql(f"{rows} VACUUM ANALYZE documents")
     assert doctor.problems("bloat", from_two_megabytes) == []
-    primary.sql("DELETE FROM documents WHERE id % 20 > 0")
-    wait_until(lambda: primary.sql("VACUUM ANALYZE documents") or doctor.problems("bloat", from_two_megabytes))
+    primary.sql(f"DELETE FROM documents WHERE id % 20 > 0; {FLUSH}")
+    # VACUUM FULL copies the deleted rows until the replica has reported that it no longer needs them.
+    dead = DEAD.format("'documents'::regclass")
+    wait_until(lambda: primary.sql(f"VACUUM ANALYZE documents; {dead}") == "0")
     (problem,) = doctor.problems("bloat", from_two_megabytes)
     doctor.follow(problem, "VACUUM (FULL")
     assert doctor.problems("bloat", from_two_megabytes) == []
