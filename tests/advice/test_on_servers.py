@@ -82,6 +82,23 @@ def test_a_cache_replica_finds_its_primary_again(site):
         until(lambda: "master_link_status:up" in on(site, server, f"{ask} INFO replication"), "no link", 60)
 
 
+def test_a_cache_replica_restarts_while_it_writes_its_first_file(site):
+    """Valkey ignores SIGTERM in that state, which follows each full copy from the primary."""
+    primary = site.primary("valkey")
+    server = next(server for server in SERVERS if server != primary)
+    ask = "/etc/colonnade/valkey/ask web"
+    on(site, primary, f"{ask} SET kept 1")
+    until(lambda: on(site, server, f"{ask} GET kept").strip() == "1", "the replica lacks the key", 30)
+    on(site, server, f"{ask} CONFIG SET rdb-key-save-delay 10000000 appendonly no; {ask} CONFIG SET appendonly yes")
+    assert "aof_rewrite_in_progress:1" in on(site, server, f"{ask} INFO persistence")
+
+    restart = advised("CacheReplicaAlone", "systemctl restart", APP="web")
+    assert attempt(site, server, f"timeout 60 sh -c {shlex.quote(restart)}") == (0, "")
+    assert "Writing initial AOF" in on(site, server, "journalctl -u valkey-server@web")
+    until(lambda: "master_link_status:up" in on(site, server, f"{ask} INFO replication"), "no link", 60)
+    assert on(site, server, f"{ask} GET kept").strip() == "1"
+
+
 def test_a_load_balancer_gives_its_address_up(site):
     address, (holder,) = next(iter(site.status()["holders"].items()))
     addresses = on(site, holder, f"{advised('AddressHeldTwice', 'systemctl stop')}; ip -o address")

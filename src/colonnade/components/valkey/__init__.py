@@ -54,6 +54,8 @@ PROGRAMS = {
 }
 STATE = f"{DATA}/sentinel"
 SENTINEL_DROP_IN = "/etc/systemd/system/valkey-sentinel.service.d/50-colonnade.conf"
+# A file of its own, because a change of DROP_IN restarts Valkey.
+STOP_DROP_IN = "/etc/systemd/system/valkey-server@.service.d/60-stop.conf"
 JOURNAL = Journal(
     "sentinel",
     "Sentinel",
@@ -149,7 +151,7 @@ def _files(layout: Layout, server: Server) -> Iterable[File]:
     }
     yield File(f"{GUARD}.json", json_settings(guard), mode=0o600, secret=True)
     only_server = ONLY_SERVER if site.has_one_server else None
-    for path in (DROP_IN, SENTINEL_DROP_IN, GUARD_UNIT):
+    for path in (DROP_IN, STOP_DROP_IN, SENTINEL_DROP_IN, GUARD_UNIT):
         yield File(path, render("valkey", path, state=STATE, program=GUARD, only_server=only_server, metrics=FOLDER))
 
 
