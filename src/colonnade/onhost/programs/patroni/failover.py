@@ -45,6 +45,8 @@ ATTEMPT = 0.3
 SILENCE = 2
 # Seconds for which a vote counts. The fence stays longer than that.
 VOTE = 5
+# Seconds for which a fence keeps Patroni from asking the lost primary.
+ELECTION = 10
 # Seconds for an answer of etcd or Patroni, and for a command.
 ANSWER, COMMAND = 1, 5
 
@@ -259,14 +261,19 @@ class Cluster:
 
 
 def fence_primary(name: str, address: str) -> None:
-    """Blocks replication from the primary, and resets connections to it so that Patroni does not wait for an answer."""
+    """Blocks replication from the primary, and resets connections to it so that Patroni does not wait for an answer.
+
+    The resets at Patroni's port end by themselves. `before-promotion` takes a reset for a server that is starting, and
+    waits for that server, while the fence waits for the promotion.
+    """
     family = "ip6" if ":" in address else "ip"
-    ports = f"{{ {ETCD_PORT}, {POSTGRES_PORT}, {PATRONI_PORT} }}"
+    ports = f"{{ {ETCD_PORT}, {POSTGRES_PORT}, {PATRONI_PORT} timeout {ELECTION}s }}"
     set_fence(
         name,
         # The resets arrive through the loopback interface.
         incoming=f"iif lo accept; {family} saddr {address} tcp sport {POSTGRES_PORT} drop",
-        outgoing=f"{family} daddr {address} tcp dport {ports} reject with tcp reset",
+        outgoing=f"{family} daddr {address} tcp dport @refused reject with tcp reset",
+        sets=f"set refused {{ type inet_service; flags timeout; elements = {ports}; }}",
     )
 
 
@@ -276,7 +283,7 @@ def fence_this_server(name: str) -> None:
     set_fence(name, incoming=f"tcp dport {ports} drop", outgoing=f"tcp sport {ports} drop")
 
 
-def set_fence(name: str, incoming: str, outgoing: str) -> None:
+def set_fence(name: str, incoming: str, outgoing: str, sets: str = "") -> None:
     """Records the fence's name, and replaces the nftables fence table with the given rules."""
     # Written first: what is half done is removed later.
     with open(FENCE, "w") as file:
@@ -285,6 +292,7 @@ def set_fence(name: str, incoming: str, outgoing: str) -> None:
 {FENCE_TABLE}
 delete {FENCE_TABLE}
 {FENCE_TABLE} {{
+{sets}
 chain input {{ type filter hook input priority -300; {incoming}; }}
 chain output {{ type filter hook output priority -300; {outgoing}; }}
 }}
