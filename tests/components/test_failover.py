@@ -243,7 +243,7 @@ def test_nftables_accepts_the_layout_of_the_rules(etcd: Etcd, tmp_path: Path) ->
     """If nft refuses the rules, there is no fence."""
     member = Member("db2", etcd, tmp_path, follows="db1")
     member.replace_if_lost("db1")
-    assert re.search(r"\{\nchain input \{.*; \}\nchain output \{.*; \}\n\}\n$", member.ran[0])
+    assert re.search(r"\{\nset refused \{.*; \}\nchain input \{.*; \}\nchain output \{.*; \}\n\}\n$", member.ran[0])
 
 
 def test_the_report_of_a_drill_shows_each_step(etcd: Etcd, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
