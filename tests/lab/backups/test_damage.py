@@ -114,7 +114,11 @@ def test_a_primary_that_is_lost_midway_costs_no_backup_and_no_restore(site: LabS
     words = [COMMAND, "restore", "-e", "lab", "--to", moment, "--yes"]
     with subprocess.Popen(words, cwd=site.spec.parent, stderr=subprocess.PIPE, text=True) as restore:
         assert restore.stderr
-        next(line for line in restore.stderr if "is restored" in line)
+        printed = ""
+        while "is restored" not in printed:
+            line = restore.stderr.readline()
+            assert line, f"the restore has ended early:\n{printed}"
+            printed += line
         site.lab("stop", primary)
         restore.communicate()
     assert restore.returncode
