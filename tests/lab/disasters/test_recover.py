@@ -10,6 +10,7 @@ import pytest
 
 from colonnade import lab
 from colonnade.cli.lab import spec_of
+from colonnade.components.etcd import DATA as ETCD_DATA
 from colonnade.lab import root_filesystem
 from tests.lab.backups.queries import ask, keys
 from tests.lab.curl import asked
@@ -146,3 +147,28 @@ def test_doctor_finds_a_member_of_etcd_with_other_data_and_recover_repairs_it_wh
     assert f"have {primary} join etcd anew" in run_documented(site, "The members of etcd hold different data")
     assert len(set(etcd_hashes(site))) == 1
     assert site.primary("patroni") == primary
+
+
+def test_a_member_of_etcd_that_never_starts_holds_up_no_election_and_joins_anew(site: LabSite):
+    """Only a and c have the last entries, and a loses them. So a and b go on with a log that c cannot follow."""
+    on(site, "a", f"systemctl stop etcd; cp -a {ETCD_DATA} /root/earlier; systemctl start etcd")
+    # With another election before the loss, the lost entries could have the same term as their successors.
+    member = on(site, "a", f"{ETCD} member list | grep ', a,' | cut -d, -f1").strip()
+    for name in "bc":
+        on(site, name, f"{ETCD} move-leader {member} || true")
+    on(site, "b", "systemctl stop etcd; sync")
+    on(site, "a", f"for number in 1 2 3 4 5; do {ETCD} put /lost $number; done; sleep 1")
+    on(site, "c", "systemctl stop etcd; sync")
+    on(site, "a", f"systemctl stop etcd; rm -r {ETCD_DATA}; mv /root/earlier {ETCD_DATA}; sync")
+    for name in "abc":
+        site.lab("stop", name)
+    for name in "ab":
+        site.lab("start", name)
+    until(lambda: on(site, "a", "systemctl is-active etcd || true").strip() == "active", "etcd has no majority", 90)
+    site.lab("start", "c")
+    site.await_verdict("degraded", within=300)
+    until(lambda: on(site, "c", "systemctl is-active patroni || true").strip() == "active", "Patroni waits", 180)
+    assert on(site, "c", "systemctl is-active etcd || true").strip() == "activating"
+    assert "have c join etcd anew" in run_documented(site, "The members of etcd hold different data")
+    site.await_verdict()
+    assert len(set(etcd_hashes(site))) == 1

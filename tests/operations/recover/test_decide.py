@@ -84,6 +84,21 @@ def test_a_divergent_member_of_etcd_joins_anew_only_while_the_others_are_a_major
     assert not step(replica("b"), replica("c"), hashes="b c").has_all_commits
 
 
+@pytest.mark.parametrize(
+    ("silent", "hashes", "action"),
+    [
+        (Voter("c", has_quorum=False, hears_leader=True), "ab", Action.REJOIN_ETCD),
+        (Voter("c", has_quorum=False), "ab", Action.FAIL),
+        (Voter("c", hears_leader=True), "ab", Action.FAIL),
+        (Voter("c", has_quorum=False, hears_leader=True), "a b", Action.FAIL),
+        (Voter("c", has_quorum=False, hears_leader=True), "a", Action.FAIL),
+    ],
+)
+def test_a_member_that_does_not_follow_the_leader_joins_anew_if_a_majority_agrees(silent, hashes, action):
+    found = step(PRIMARY, replica("b"), replica("c"), voters=(Voter("a"), Voter("b"), silent), hashes=hashes)
+    assert (found.action, found.servers[-1], found.after) == (action, "c", 120)
+
+
 def test_a_recovery_does_not_end_before_each_member_of_etcd_is_compared():
     members = (PRIMARY, replica("b"), replica("c"))
     assert step(*members, hashes="ab").action is Action.FAIL

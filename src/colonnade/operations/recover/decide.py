@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
-from colonnade.operations.recover.state import Cluster, Member, State
+from colonnade.operations.recover.state import Cluster, Member, State, Voter
 
 # Seconds: longer than a lease of Patroni and the next check of `heal`, after which a failover is no longer under way.
 SELF_HEALING = 35.0
@@ -192,16 +192,33 @@ def _etcd_members(state: State, lost: frozenset[str]) -> Step | None:
     voters, hashes = [voter for voter in state.voters if voter.name not in lost], state.hashes
     if stopped := tuple(voter.name for voter in voters if not voter.is_started):
         return _start_etcd(stopped)
-    if silent := [voter.name for voter in voters if voter.has_data and voter.name not in hashes.compared]:
-        finding = f"etcd on {_list(silent)} has not joined the other members, so its data cannot be compared"
-        return Step(Action.FAIL, tuple(silent), finding, "colonnade logs -u etcd", after=STARTING)
+    if silent := [voter for voter in voters if voter.has_data and voter.name not in hashes.compared]:
+        return _unjoined_members(state, silent)
     if not hashes.divergent:
         return None
     if len(hashes.compared) <= state.voters_needed:
         hint = "bring the missing member of etcd back, or replace it; then run the command again"
         return Step(Action.FAIL, hashes.divergent, f"{hashes.finding}, and has no member to spare for a repair", hint)
     name = hashes.divergent[0]
-    return Step(Action.REJOIN_ETCD, (name,), hashes.finding, f"have {name} join etcd anew, while the site serves")
+    return _rejoin(name, hashes.finding, 0)
+
+
+def _unjoined_members(state: State, silent: list[Voter]) -> Step:
+    """Returns the step for members of etcd that run, but answer no request.
+
+    A member that hears the leader and still does not join has entries that the others have lost with a reset disk.
+    """
+    stuck = [voter.name for voter in silent if voter.hears_leader and not voter.has_quorum]
+    others_suffice = len(state.hashes.compared) >= state.voters_needed and not state.hashes.divergent
+    if stuck and others_suffice:
+        return _rejoin(stuck[0], f"etcd on {stuck[0]} hears the leader, but does not follow it", STARTING)
+    names = tuple(voter.name for voter in silent)
+    finding = f"etcd on {_list(names)} has not joined the other members, so its data cannot be compared"
+    return Step(Action.FAIL, names, finding, "colonnade logs -u etcd", after=STARTING)
+
+
+def _rejoin(name: str, finding: str, after: float) -> Step:
+    return Step(Action.REJOIN_ETCD, (name,), finding, f"have {name} join etcd anew, while the site serves", after=after)
 
 
 def _no_data() -> Step:

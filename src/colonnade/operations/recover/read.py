@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import re
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
@@ -29,6 +28,7 @@ from colonnade.remote.fleet import Fleet
 
 SECONDS = 30
 METRICS_URL = HEALTH_URL.replace("health", "metrics")
+COMMITTED, HAS_LEADER = "etcd_server_proposals_committed_total", "etcd_server_has_leader"
 ARCHIVE_INFO = f"{REPOSITORY}/archive/{STANZA}/archive.info"
 
 
@@ -111,7 +111,7 @@ def _questions(layout: Layout, server: Server) -> dict[str, str]:
             "etcd configured": f"[ ! -e {etcd.JOIN} ] || echo yes",
             "etcd unit": _unit_state("etcd"),
             "etcd health": f"curl -s -m 5 {HEALTH_URL}",
-            "etcd metrics": f"curl -s -m 5 {METRICS_URL} | grep '^etcd_server_proposals_committed'",
+            "etcd metrics": f"curl -s -m 5 {METRICS_URL} | grep -E '^({COMMITTED}|{HAS_LEADER}) '",
         }
     if server.has(Role.DB):
         ca = layout.certificate("postgres", server).ca_path
@@ -137,13 +137,14 @@ def _unit_state(unit: str) -> str:
 
 
 def _voter(name: str, answer: Mapping[str, str]) -> Voter:
-    index = re.search(r" (\S+)$", answer["etcd metrics"])
+    metrics = dict(line.split() for line in answer["etcd metrics"].splitlines())
     return Voter(
         name,
         has_data=bool(answer["etcd data"]),
         is_started=not answer["etcd configured"] or answer["etcd unit"] not in ("inactive", "failed"),
         has_quorum=str(_json(answer["etcd health"]).get("health")).lower() == "true",
-        index=int(float(index[1])) if index else 0,
+        index=int(float(metrics.get(COMMITTED, 0))),
+        hears_leader=metrics.get(HAS_LEADER) == "1",
     )
 
 

@@ -17,6 +17,7 @@ class Voter:
     has_quorum: bool = True
     index: int = 0
     """Of the last entry that it knows to be committed."""
+    hears_leader: bool = False
 
 
 @dataclass(frozen=True, slots=True)
