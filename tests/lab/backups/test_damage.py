@@ -102,9 +102,13 @@ def can_go_back(site: LabSite, moment: str) -> bool:
 
 
 def test_a_primary_that_is_lost_midway_costs_no_backup_and_no_restore(site: LabSite) -> None:
+    primary = site.primary("patroni")
     moment = ask(site, "SELECT clock_timestamp()")
+    # The replicas get this segment, but only the primary would archive it.
+    on(site, primary, "pkill -STOP -f '^postgres: .* archiver'")
+    ask(site, "SELECT pg_logical_emit_message(true, 'test', 'a commit')", "--admin")
+    ask(site, "SELECT pg_switch_wal()", "--admin")
     with subprocess.Popen([COMMAND, "backup", "now", "-e", "lab"], cwd=site.spec.parent) as backup:
-        primary = site.primary("patroni")
         site.lab("stop", primary)
         # WAL that waits for the lost repository would hold it for a quarter of an hour.
         backup.wait(720)

@@ -158,7 +158,7 @@ def _postgresql(layout: Layout, server: Server) -> dict[str, Any]:
         "before_stop": BEFORE_STOP,
         **({"pre_promote": BEFORE_PROMOTION} if len(layout.with_role(Role.DB)) > 1 else {}),
         # A reload is how Patroni gives a replica another primary.
-        "callbacks": {"on_role_change": ON_ROLE_CHANGE, "on_reload": ON_ROLE_CHANGE},
+        "callbacks": dict.fromkeys(("on_start", "on_role_change", "on_reload"), ON_ROLE_CHANGE),
         # A former primary returns to where the new one began, and needs its WAL since the checkpoint before that. If it
         # has less, it copies the new primary's data. `rewind` first makes sure that the primary has no bad page.
         "remove_data_directory_on_rewind_failure": True,

@@ -8,6 +8,7 @@ from colonnade.components.patroni import configuration as conf
 from colonnade.components.patroni import drains
 from colonnade.components.patroni.guards import COPY_ANEW, cluster_settings
 from colonnade.components.patroni.probes import PROGRESS, VOLUME
+from colonnade.components.pgbackrest.api import PUSH_WAL
 from colonnade.components.shared.kernel_limits import query_oom_score
 from colonnade.components.shared.postgres.paths import SOCKETS
 from colonnade.components.shared.programs import json_settings, python_program, shell_programs, single_file
@@ -18,6 +19,7 @@ from colonnade.onhost.programs.patroni import (
     apply_dynamic,
     before_promotion,
     forget,
+    on_role_change,
     progress,
     reload_tags,
     replay,
@@ -61,9 +63,11 @@ def _settings_by_program(layout: Layout, server: Server) -> dict[str, Mapping[st
     for_apply: apply_dynamic.Settings = {**cluster, "commit_alone": conf.COMMIT_ALONE.split()}
     members = {member.name: conf.rest_url(member) for member in layout.with_role(Role.DB)}
     for_promotion: before_promotion.Settings = {**cluster, "members": members}
+    for_role_change: on_role_change.Settings = {**cluster, "push_wal": PUSH_WAL}
     for_forget: forget.Settings = {**cluster, "slots_ttl": conf.SLOTS_TTL}
     return {
-        **dict.fromkeys((conf.ON_ROLE_CHANGE, COPY_ANEW, RESET), cluster),
+        **dict.fromkeys((COPY_ANEW, RESET), cluster),
+        conf.ON_ROLE_CHANGE: for_role_change,
         conf.BEFORE_PROMOTION: for_promotion,
         APPLY_DYNAMIC: for_apply,
         FORGET: for_forget,

@@ -71,6 +71,7 @@ postgresql:
   before_stop: /etc/colonnade/patroni/before-stop
   pre_promote: /etc/colonnade/patroni/before-promotion
   callbacks:
+    on_start: /etc/colonnade/patroni/on-role-change
     on_role_change: /etc/colonnade/patroni/on-role-change
     on_reload: /etc/colonnade/patroni/on-role-change
   remove_data_directory_on_rewind_failure: true
