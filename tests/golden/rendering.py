@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator, Mapping
 from difflib import SequenceMatcher, unified_diff
 from functools import cache
+from hashlib import sha256
 from pathlib import Path
 
 from colonnade.components.shared.postgres.options import PatroniOptions
@@ -119,7 +120,12 @@ def _texts(server: ServerDesign) -> Iterator[tuple[str, str]]:
             yield f"{RESOURCES}/{component}.txt", DIGEST.sub("-DIGEST.zip", "".join(f"{line}\n" for line in lines))
     for _, file in server.all(File):
         if "-----BEGIN " not in file.content and not is_program(file):
-            yield file.path, file.content
+            yield file.path, _digest(file.content) if file.path.endswith(".lua") else file.content
+
+
+def _digest(text: str) -> str:
+    """Returns a line that changes with the text. Lua is reviewed in its template, and runs in tests/lua."""
+    return f"sha256 {sha256(text.encode()).hexdigest()}\n"
 
 
 def is_program(file: File) -> bool:
