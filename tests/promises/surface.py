@@ -1,4 +1,4 @@
-"""The public surface of the colonnade that is imported. It runs with the code of each release, and with today's."""
+"""The public surface of the colonnade that is imported. It runs with the newest release's code, and with today's."""
 
 from __future__ import annotations
 
@@ -33,6 +33,7 @@ def surface(sites, vault):
     by_name = commands()
     names = {
         "spec keys": (name for path, node in _schema() for name in _spec_names(path, node)),
+        "defaults": (f"{path}: {node['default']!r}" for path, node in _schema() if node.get("default") is not None),
         "commands": (*by_name, *(f"colonnade drill run {name}" for name in (*(d.name for d in CATALOGUE), CAPACITY))),
         "options": (f"{name} {option}" for name, command in by_name.items() for option in _options(command)),
         "exit statuses": (f"{status.value} {status.name}" for status in Exit),

@@ -46,7 +46,7 @@ class Checkout:
             self._values[commit] = None
             texts = {name: self._git("show", f"{commit}:./{name}") or "" for name in self._files}
             with suppress(UserError):
-                self._values[commit] = values_of(read_spec(self.path, self.environment, texts).written)
+                self._values[commit] = values_of(read_spec(self.path, self.environment, texts).data)
         return self._values[commit]
 
     @cached_property

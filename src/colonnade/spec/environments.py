@@ -7,7 +7,6 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from colonnade.errors import Exit, UserError
-from colonnade.spec.renamed_keys import with_new_names
 from colonnade.spec.toml.document import Document, read
 
 LAB = "lab"
@@ -20,7 +19,7 @@ def read_spec(path: Path, environment: str | None, drafts: Mapping[str, str]) ->
 
     `drafts` hold, by file name, texts that are read in place of what the files have.
     """
-    base = with_new_names(read(path, drafts))
+    base = read(path, drafts)
     if environment is None:
         return base
     if not re.fullmatch(r"[a-z][a-z0-9-]*", environment) or environment == PRODUCTION:
@@ -70,7 +69,7 @@ def known_environments(path: Path) -> list[str]:
 def _overlay(path: Path, overlay: Path, drafts: Mapping[str, str]) -> Document:
     """Reads an environment's overlay. Raises UserError if the file does not exist."""
     if overlay.exists():
-        return with_new_names(read(overlay, drafts))
+        return read(overlay, drafts)
     names = ", ".join(known_environments(path))
     hint = f"write it beside {path.name}, or use -e with one of: {names}"
     raise UserError(overlay.name, "there is no such file", hint)

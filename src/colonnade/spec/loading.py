@@ -187,7 +187,7 @@ def _load_alone(
         suites,
         document.positions,
         document.digest,
-        document.written,
+        document.data,
         {name: table.command for name, table in spec.secrets.items()},
     )
 

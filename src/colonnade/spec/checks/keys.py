@@ -14,7 +14,6 @@ from pydantic_core import ErrorDetails
 
 from colonnade.spec.checks import daemon_text
 from colonnade.spec.checks.problems import Problem, dotted, fail_on, nearest
-from colonnade.spec.renamed_keys import new_name
 from colonnade.spec.tables import lookup as known
 from colonnade.spec.tables.model import spec_model
 from colonnade.spec.tables.site import SpecTable
@@ -101,8 +100,6 @@ def _meant(keys: Keys) -> Keys | None:
 
 def _unknown(keys: Keys) -> Problem:
     """Returns the problem of an unknown key, with a hint at the right one."""
-    if new := new_name(keys):
-        return Problem(keys, f"has a new name, {dotted(new)}, which is set too", f"remove {keys[-1]}", at_key=True)
     if keys == ("accessories",):  # Kamal's word
         hint = "PostgreSQL and Valkey are built in; run other services elsewhere, with their ports in [firewall] egress"
     elif len(meant := _meant(keys) or keys) < len(keys):  # in TOML a key belongs to the [table] above it

@@ -32,7 +32,7 @@ class Problem:
     def error(self, positions: Positions, detail: str = "") -> UserError:
         """Returns the problem as a UserError, with its file, line and key."""
         keys = self.keys if self.at_key else positions.stated(self.keys)
-        label = dotted(positions.old_names.get(keys, keys))
+        label = dotted(keys)
         text = f"{label}: {self.text}" if label else self.text
         return UserError(str(self.place(positions)), text, self.hint, detail=detail)
 

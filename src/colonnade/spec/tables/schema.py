@@ -8,10 +8,8 @@ from copy import deepcopy
 from typing import Any
 
 from colonnade.errors import Exit, UserError
-from colonnade.spec.checks.problems import dotted, nearest
-from colonnade.spec.renamed_keys import new_name
+from colonnade.spec.checks.problems import nearest
 from colonnade.spec.tables.lookup import Node, bare_schema, children, describe, find
-from colonnade.spec.toml.positions import Keys
 
 
 def json_schema() -> dict[str, Any]:
@@ -33,8 +31,6 @@ def explain(key: str) -> str:
     keys = tuple(key.split(".")) if key else ()
     node = find(keys)
     if node is None:
-        if new := new_name(keys):
-            raise _renamed(keys, new)
         if matches := [full for full in _all_keys(()) if full[-len(keys) :] == keys]:
             return "\n\n".join(explain(".".join(full)) for full in matches)
         raise _unknown(keys)
@@ -78,11 +74,6 @@ def _inner(keys: tuple[str, ...]) -> dict[str, Node]:
 def _line(name: str, node: Node) -> str:
     """Formats a key's name and description as a line."""
     return f"  {name:<17}  {node.get('description', '')}".rstrip()
-
-
-def _renamed(keys: Keys, new: Keys) -> UserError:
-    """Returns the error for a key that has a new name."""
-    return UserError("", f"{dotted(keys)} has a new name", f"colonnade explain {dotted(new)}", exit_code=Exit.USAGE)
 
 
 def _unknown(keys: tuple[str, ...]) -> UserError:

@@ -31,23 +31,19 @@ class Document:
     data: dict[str, Any] = field(repr=False)
     positions: Positions
     warnings: tuple[str, ...] = ()
-    written: dict[str, Any] = field(default_factory=dict, repr=False)
-    """The data before old keys got their new names."""
 
     @property
     def digest(self) -> str:
         """Returns a digest of the files' data. Comments, order and the version of colonnade do not change it."""
-        return sha256(json.dumps(self.written, sort_keys=True).encode()).hexdigest()[:16]
+        return sha256(json.dumps(self.data, sort_keys=True).encode()).hexdigest()[:16]
 
     def without(self, *keys: str) -> Document:
-        data, written = _without(self.data, keys), _without(self.written, keys)
-        return Document(data, self.positions.without(keys), self.warnings, written)
+        return Document(_without(self.data, keys), self.positions.without(keys), self.warnings)
 
     def under(self, overlay: Document) -> Document:
         """Returns this document with the overlay's tables merged into its tables, and all other values replaced."""
         warnings = (*self.warnings, *overlay.warnings)
-        data, written = _merged(self.data, overlay.data), _merged(self.written, overlay.written)
-        return Document(data, self.positions.under(overlay.positions), warnings, written)
+        return Document(_merged(self.data, overlay.data), self.positions.under(overlay.positions), warnings)
 
 
 def read(path: Path, drafts: Mapping[str, str]) -> Document:
@@ -69,7 +65,7 @@ def _parsed(file: str, text: str) -> Document:
     except tomllib.TOMLDecodeError as error:
         raise not_toml(file, text, str(error)) from None
     data, positions = _without_notes(whole), index(file, text)
-    document = Document(data, positions, tuple(_ignored_servers(whole, positions)), written=data)
+    document = Document(data, positions, tuple(_ignored_servers(whole, positions)))
     fail_on(_unusable(data, ()), document.positions)
     return document
 

@@ -33,8 +33,6 @@ class Positions:
     keys: Mapping[Keys, Place] = field(repr=False)
     values: Mapping[Keys, Place] = field(repr=False)
     repeated: tuple[Keys, Place] | None = None
-    old_names: Mapping[Keys, Keys] = field(default_factory=dict, repr=False)
-    """By new key, where the file still has the old one."""
 
     def key(self, keys: Keys) -> Place:
         """Returns the position of a key, or of the nearest table around it."""
@@ -60,12 +58,11 @@ class Positions:
             {way: place for way, place in places.items() if way[: len(table)] != table}
             for places in (self.keys, self.values)
         )
-        return Positions(self.file, keys, values, self.repeated, self.old_names)
+        return Positions(self.file, keys, values, self.repeated)
 
     def under(self, overlay: Positions) -> Positions:
         """Returns these positions, with the overlay's positions for the keys that the overlay states."""
-        old_names = {new: old for new, old in self.old_names.items() if new not in overlay.keys} | {**overlay.old_names}
-        return Positions(self.file, {**self.keys, **overlay.keys}, {**self.values, **overlay.values}, None, old_names)
+        return Positions(self.file, {**self.keys, **overlay.keys}, {**self.values, **overlay.values})
 
 
 def index(file: str, text: str) -> Positions:
