@@ -7,7 +7,7 @@ SCRIPTS := $(shell grep -l '^#!.venv.bin.python' scripts/*)
 # Without compiled files each test process would compile everything again: 10 s each.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help demo demo-down check check-changed test test-area test-oldest test-long test-all which-area golden docs pictures lock setup setup-lab setup-test unit types lint format imports
+.PHONY: help demo demo-down check check-changed test test-area test-oldest test-long test-all which-area golden docs pictures lock setup setup-lab setup-test unit linters types lint format imports
 
 help: ## show this list
 	@sed -nE 's/^([a-z-]+):.*## (.*)/  make \1\t\2/p' Makefile | expand -t 24
@@ -24,7 +24,7 @@ check: setup ## linters, types and quick tests, in a few minutes
 check-changed: setup ## what your changes touch: ruff, and the tests closest to them, in ten seconds
 	@scripts/check-changed
 
-test: setup ## the gate: check, slow and browser tests, and one site in the lab; without sudo, all that can run
+test: setup ## the gate: check, and three servers in the lab, in ten minutes; without sudo, only check
 	@scripts/test gate
 
 test-area: setup ## areas of tests/areas.py, such as AREA=backups (calls sudo)
@@ -73,6 +73,8 @@ setup-test:
 unit:
 	@$(BIN)/pytest -m "not lab and not browser and not long and not slow" -n auto --maxprocesses 8 --dist worksteal \
 		--junitxml=build/test-times/quick.xml
+
+linters: types lint format imports
 
 types:
 	@$(BIN)/mypy --scripts-are-modules src $(SCRIPTS)

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from functools import cache
 
 import grimp
 
-from tests.areas import AREAS
-from tests.results import NONE, Result
+from tests.areas import ALWAYS, AREAS
 
 BUDGET = 20
-"""Minutes that .ci/run spends on areas after the gate, on two cores. Split an area that takes longer."""
+"""Minutes that .ci/run spends on touched areas, on two cores. Split an area that takes longer."""
 BUSY, SHARED = 1.5, 4
 """Load for each core: from which on an area needs the processors, and up to which areas run side by side."""
 LANES = 3
@@ -53,52 +52,45 @@ def touched(paths: Iterable[str]) -> list[str]:
     return [name for name, area in AREAS.items() if any(map(area.covers, affected))]
 
 
-def _last_minutes(name: str, results: Mapping[str, Result]) -> float:
-    minutes = results.get(name, Result()).minutes
-    return BUDGET if minutes == NONE else float(minutes)
+def longest_first(names: Iterable[str]) -> list[str]:
+    """Sorts areas so that a limited number of runners ends soonest."""
+    return sorted(names, key=lambda name: -AREAS[name].cost.minutes)
 
 
-def longest_first(names: Iterable[str], results: Mapping[str, Result]) -> list[str]:
-    """Sorts runs so that a limited number of runners ends soonest."""
-    return sorted(names, key=lambda name: -_last_minutes(name, results))
+def expected_minutes(name: str) -> int:
+    """An area that takes longer than the budget counts as the whole budget: CI can still choose it, alone."""
+    return min(AREAS[name].cost.minutes, BUDGET)
 
 
-def expected_minutes(name: str, results: Mapping[str, Result]) -> float:
-    """An area without a time, or with a longer one, counts as the whole budget: CI can still choose it, alone."""
-    return min(_last_minutes(name, results), BUDGET)
-
-
-def can_share(names: Collection[str], results: Mapping[str, Result], cores: int) -> bool:
-    """Returns whether these areas may run side by side, by the load that each has had alone."""
-    recorded = [results.get(name, Result()).load for name in names]
-    if len(names) > LANES or NONE in recorded or any(AREAS[name].alone for name in names):
+def can_share(names: Collection[str], cores: int) -> bool:
+    """Returns whether these areas may run side by side, by the load that each has alone."""
+    if len(names) > LANES or any(AREAS[name].alone for name in names):
         return False
-    loads = [float(load) / cores for load in recorded]
+    loads = [AREAS[name].cost.load / cores for name in names]
     return sum(loads) <= SHARED and sum(load >= BUSY for load in loads) <= 1
 
 
-def next_area(
-    waiting: Iterable[str], running: Collection[str], results: Mapping[str, Result], cores: int
-) -> str | None:
+def next_area(waiting: Iterable[str], running: Collection[str], cores: int) -> str | None:
     """Returns the first waiting area that may start beside the running areas."""
-    return next((name for name in waiting if not running or can_share([*running, name], results, cores)), None)
+    return next((name for name in waiting if not running or can_share([*running, name], cores)), None)
 
 
-def choose(commits: Sequence[Collection[str]], turn: int, results: Mapping[str, Result]) -> list[str]:
+def choose(commits: Sequence[Collection[str]], turn: int) -> list[str]:
     """Returns the most touched areas that fit into the budget together. Each commit is the paths that it changed.
 
-    If no commit touches any area, the areas take turns.
+    If no commit touches any area, the areas take turns. The areas that always run are not among them.
     """
     affected = [with_importers(paths) for paths in commits]
-    touches = {name: [sum(map(area.covers, paths)) for paths in affected] for name, area in AREAS.items()}
+    candidates = [name for name in AREAS if name not in ALWAYS]
+    touches = {name: [sum(map(AREAS[name].covers, paths)) for paths in affected] for name in candidates}
 
     def rank(name: str) -> tuple[int, int, float]:
         """Commits count before files, or one move of many files would decide. Of equal areas the shorter is first."""
-        return -sum(map(bool, touches[name])), -sum(touches[name]), expected_minutes(name, results)
+        return -sum(map(bool, touches[name])), -sum(touches[name]), expected_minutes(name)
 
     chosen, left = list[str](), float(BUDGET)
-    for name in sorted((name for name in AREAS if any(touches[name])), key=rank):
-        if expected_minutes(name, results) <= left:
+    for name in sorted((name for name in candidates if any(touches[name])), key=rank):
+        if expected_minutes(name) <= left:
             chosen.append(name)
-            left -= expected_minutes(name, results)
-    return chosen or [list(AREAS)[turn % len(AREAS)]]
+            left -= expected_minutes(name)
+    return chosen or [candidates[turn % len(candidates)]]

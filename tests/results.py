@@ -1,63 +1,42 @@
-"""Reads and writes tests/results.txt, which says when each area last passed."""
+"""The log of the test runs of this clone, with one line for each run of the gate or of an area."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
-from dataclasses import astuple, dataclass, replace
+import json
+from collections.abc import Iterable, Sequence
+from dataclasses import asdict, dataclass
+from pathlib import Path
 
-NONE = "-"
-HEADER = "# Written by scripts/test. The minutes and the mean load are those of the last pass alone. Times are in UTC."
-COLUMNS = ("# area", "result", "last pass", "commit", "minutes", "load", "failed since", "commit")
-WIDTHS = (16, 7, 20, 19, 8, 5, 20, 0)
+RESULTS = Path("build/test-results.jsonl")
 
 
 @dataclass(frozen=True)
 class Result:
-    """The last pass of an area, and its last failure if that came later."""
-
-    passed_at: str = NONE
-    passed_commit: str = NONE
-    minutes: str = NONE
-    load: str = NONE
-    failed_at: str = NONE
-    failed_commit: str = NONE
-
-    @property
-    def verdict(self) -> str:
-        if self.failed_at != NONE:
-            return "FAILED"
-        return NONE if self.passed_at == NONE else "passed"
-
-    def merged(self, other: Result) -> Result:
-        """Returns the later pass of the two, and the later failure unless that pass followed it."""
-        passed = max(self, other, key=lambda result: (result.passed_at, result.minutes != NONE))
-        failed = max(self, other, key=lambda result: result.failed_at)
-        if failed.failed_at < passed.passed_at:
-            failed = Result()
-        return replace(passed, failed_at=failed.failed_at, failed_commit=failed.failed_commit)
+    area: str
+    ended: str
+    """In UTC, as 2027-01-09T02:11:12."""
+    commit: str
+    passed: bool
+    minutes: float
+    load: float
+    has_company: bool
+    """Another area ran beside it, so the minutes and the load are not this area's alone."""
 
 
-def parse(text: str) -> dict[str, Result]:
-    """Returns the result of each area. After a merge an area can have several lines, and the latest runs count."""
-    results = dict[str, Result]()
-    for number, line in enumerate(text.splitlines(), 1):
-        if line.startswith("#") or not line:
-            continue
-        if len(line.split()) != len(COLUMNS):
-            raise ValueError(f"line {number} does not have {len(COLUMNS)} columns")
-        name, _, *values = line.split()
-        results[name] = results.get(name, Result()).merged(Result(*values))
-    return results
+def append_result(result: Result) -> None:
+    RESULTS.parent.mkdir(exist_ok=True)
+    with RESULTS.open("a") as log:
+        print(json.dumps(asdict(result)), file=log)
 
 
-def render(results: Mapping[str, Result], names: Iterable[str]) -> str:
-    """Returns one line for each name. The columns have fixed widths, so that a run changes no other line."""
-    known = {name: results.get(name, Result()) for name in sorted(names)}
-    rows = [COLUMNS, *((name, result.verdict, *astuple(result)) for name, result in known.items())]
-    return "\n".join([HEADER, *(" ".join(map(str.ljust, row, WIDTHS)) for row in rows)]) + "\n"
+def read_results() -> list[Result]:
+    """Returns all results, the oldest first."""
+    lines = RESULTS.read_text().splitlines() if RESULTS.exists() else []
+    return [Result(**json.loads(line)) for line in lines]
 
 
-def oldest_first(results: Mapping[str, Result], names: Iterable[str]) -> list[str]:
+def oldest_first(results: Sequence[Result], names: Iterable[str]) -> list[str]:
     """Sorts areas by their last pass. Areas without a pass come first, and of those the areas that never ran."""
-    known = {name: results.get(name, Result()) for name in names}
-    return sorted(known, key=lambda name: (known[name].passed_at, known[name].failed_at))
+    last_pass = {result.area: result.ended for result in results if result.passed}
+    last_run = {result.area: result.ended for result in results}
+    return sorted(names, key=lambda name: (last_pass.get(name, ""), last_run.get(name, "")))

@@ -4,15 +4,16 @@ import re
 import runpy
 import subprocess
 import sys
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 
 from tests.area_choice import BUDGET, can_share, choose, touched
-from tests.areas import AREAS, GATE, UPGRADE
+from tests.areas import ALWAYS, AREAS, GATE, UPGRADE, Cost
 from tests.promises.releases import RELEASES
-from tests.results import Result, oldest_first, parse, render
+from tests.results import Result, append_result, oldest_first, read_results
 from tests.sites import ROOT
 
 NOT_QUICK = re.compile(r"\bmark\.(lab|long)\b")
@@ -52,22 +53,34 @@ def sources(*names):
     return [f"src/colonnade/{name}" for name in names]
 
 
+@pytest.fixture
+def expect(monkeypatch):
+    """Gives a function that sets the costs of areas."""
+
+    def set_costs(**costs):
+        for name, cost in costs.items():
+            monkeypatch.setitem(AREAS, name, replace(AREAS[name], cost=Cost(*cost)))
+
+    return set_costs
+
+
 def test_an_earlier_commit_counts_as_much_as_the_last():
-    assert choose([["README.md"], sources("components/public_certificates/options.py")], 0, {})[0] == "certificates"
+    assert "certificates" in choose([["README.md"], sources("components/public_certificates/options.py")], 0)
 
 
-def test_the_most_touched_areas_run_as_long_as_they_fit():
+def test_the_most_touched_areas_run_as_long_as_they_fit(expect):
     rules, lab = sources("components/prometheus/rules.py"), sources(*(f"lab/{number}.py" for number in range(50)))
     commits = [["tests/lua/proxy.py"]] * 3 + [lab, lab, rules]
-    minutes = {"rules": 3, "machines": BUDGET - 2, "lua": 3}
-    results = {name: Result(minutes=str(value)) for name, value in minutes.items()}
-    assert choose(commits, 0, results) == ["lua", "rules"]
-    assert choose(commits, 0, {}) == choose(commits, 0, {**results, "lua": Result(minutes="99")}) == ["lua"]
+    expect(rules=(3, 1), machines=(BUDGET - 2, 1), lua=(3, 1), generated=(BUDGET, 1))
+    assert choose(commits, 0) == ["lua", "rules"]
+    expect(lua=(99, 1))
+    assert choose(commits, 0) == ["lua"]
 
 
-def test_a_change_of_the_barrier_runs_the_lua_first():
+def test_a_change_of_the_barrier_runs_the_lua_first(expect):
     barrier = sources("components/local_proxy/files/etc/colonnade/endpoints/barrier.lua.j2")
-    assert choose([barrier], 0, {"lua": Result(minutes="1")})[0] == "lua"
+    expect(lua=(1, 1))
+    assert choose([barrier], 0)[0] == "lua"
 
 
 def test_a_library_calls_for_the_areas_of_its_importers():
@@ -79,7 +92,8 @@ def test_a_library_calls_for_the_areas_of_its_importers():
 
 
 def test_areas_take_turns_where_no_change_calls_for_one():
-    assert [choose([["README.md"]], turn, {}) for turn in range(len(AREAS))] == [[name] for name in AREAS]
+    others = [[name] for name in AREAS if name not in ALWAYS]
+    assert [choose([["README.md"]], turn) for turn in range(len(others))] == others
 
 
 def git(*words):
@@ -109,25 +123,24 @@ def script(tmp_path, monkeypatch):
 
 
 def test_ci_looks_at_what_origin_lacks_or_else_at_the_last_thirty_commits(script):
-    commit("tests/results.txt", render({name: Result(minutes="5") for name in AREAS}, AREAS))
     for path in ("tests/lab/test_dashboard.py", "tests/lua/proxy.py", *["README.md"] * 29):
         commit(path)
-    assert script.which("HEAD") == ["lua"]
+    assert script.which("HEAD") == [*ALWAYS, "lua"]
     git("update-ref", "refs/remotes/origin/main", "HEAD")
-    assert script.which("HEAD") == ["lua"]
+    assert script.which("HEAD") == [*ALWAYS, "lua"]
     commit("tests/golden/test_rules.py")
     commit("tests/lab/test_dashboard.py")
     commit("README.md")
-    assert sorted(script.which("HEAD")) == ["dashboard", "rules"]
+    assert sorted(script.which("HEAD")) == sorted([*ALWAYS, "dashboard", "rules"])
 
 
-def test_a_pull_request_runs_the_gate_and_each_touched_area_the_longest_first(script):
-    minutes = {"gate": "22", "lua": "3", "dashboard": "26", "rules": "21"}
-    base = commit("tests/results.txt", render({name: Result(minutes=minutes[name]) for name in minutes}, minutes))
-    assert script.jobs(base) == ["gate"]
+def test_a_pull_request_runs_the_gate_and_each_touched_area_the_longest_first(script, expect):
+    expect(lua=(3, 1), dashboard=(26, 1), rules=(21, 1), slow=(5, 1), **{"ten-servers": (11, 1)})
+    base = commit("README.md")
+    assert script.jobs(base) == ["gate", "ten-servers", "slow"]
     for path in ("tests/lua/proxy.py", "tests/golden/test_rules.py", "tests/lab/test_dashboard.py"):
         commit(path)
-    assert script.jobs(base) == ["dashboard", "gate", "rules", "lua"]
+    assert script.jobs(base) == ["gate", "dashboard", "rules", "ten-servers", "slow", "lua"]
     assert set(script.jobs()) == {"gate", *AREAS}
     with pytest.raises(SystemExit, match="no common commit"):
         script.jobs("unfetched")
@@ -145,20 +158,17 @@ def test_each_release_is_taken_over_in_an_area_of_its_own(script):
 def with_pytest(program):
     """Commits a shell program in the place of pytest, and returns the commit."""
     commit(".gitignore", "/build/\n")
-    commit("tests/results.txt", "# empty\n")
     commit("scripts/setup", "#!/bin/sh\n")
     return commit(".venv/bin/pytest", f"#!/bin/sh\n{program}\n")
 
 
-def test_a_failure_is_recorded_beside_the_last_pass(script):
+def test_each_run_is_recorded_outside_git(script):
     good = with_pytest("test ! -e broken")
     assert script.run_areas(["lua"], Path()) == 0
-    git("checkout", "-qb", "topic")
     bad = commit("broken")
-    assert script.run_areas(["lua", "rules"], Path()) == 1
-    lua, rules = (script.read_results()[name] for name in ("lua", "rules"))
-    assert (lua.verdict, lua.passed_commit, lua.failed_commit) == ("FAILED", good, f"{good}..{bad}")
-    assert (rules.verdict, rules.passed_at, rules.minutes) == ("FAILED", "-", "-")
+    assert script.run_areas(["lua"], Path()) == 1
+    assert [(result.commit[:8], result.passed) for result in read_results()] == [(good, True), (bad, False)]
+    assert git("status", "--porcelain") == ""
 
 
 @pytest.mark.parametrize("program", ["rm new", "touch new", "git commit -qm later --allow-empty"])
@@ -167,16 +177,21 @@ def test_a_run_is_not_recorded_if_the_files_were_not_those_of_one_commit(script,
     if program == "rm new":
         Path("new").touch()
     assert script.run_areas(["lua"], Path()) == 0
-    assert script.read_results() == {}
+    assert read_results() == []
 
 
-def test_the_oldest_areas_run_from_a_copy_as_long_as_they_fit(script):
+def ran(area, ended, passed=True):
+    return Result(area, ended, "0" * 40, passed, 1, 1, has_company=False)
+
+
+def test_the_oldest_areas_run_from_a_copy_as_long_as_they_fit(script, expect):
     with_pytest("test ! -e broken")
-    known = {"lua": Result("2026-03", minutes="1"), "rules": Result("2026-02", minutes="9"), "try": Result("2026-01")}
-    head = commit("tests/results.txt", render(known, known))
+    expect(lua=(1, 9), rules=(9, 9), week=(9, 9))
+    for area, ended in (("week", "2026-01"), ("rules", "2026-02"), ("lua", "2026-03")):
+        append_result(ran(area, ended))
     Path("broken").touch()
-    assert script.oldest(5, list(known)) == 0
-    assert [script.read_results()[name].passed_commit for name in known] == [head, "-", head]
+    assert script.oldest(5, ["lua", "rules", "week"]) == 0
+    assert [result.area for result in read_results()[3:]] == ["week", "lua"]
 
 
 @pytest.mark.parametrize(
@@ -187,49 +202,34 @@ def test_the_oldest_areas_run_from_a_copy_as_long_as_they_fit(script):
         ("5.5 2.5", True),
         ("5.6 2.5", False),
         ("3 3", False),
-        ("1 -", False),
     ],
 )
-def test_areas_share_two_cores_if_at_most_one_needs_them(loads, is_shared):
-    results = {
-        name: Result(load=load) for name, load in zip(("lua", "rules", "try", "week"), loads.split(), strict=False)
-    }
-    assert can_share(results, results, 2) == is_shared
+def test_areas_share_two_cores_if_at_most_one_needs_them(loads, is_shared, expect):
+    costs = {name: (1, float(load)) for name, load in zip(("lua", "rules", "try", "week"), loads.split(), strict=False)}
+    expect(**costs)
+    assert can_share(costs, 2) == is_shared
 
 
-def test_waiting_areas_run_side_by_side_and_one_that_fails_there_runs_again_alone(script, capfd):
+def test_waiting_areas_run_side_by_side_and_one_that_fails_there_runs_again_alone(script, capfd, expect):
     arrive = "mkdir -p build; touch build/$COLONNADE_TEST_SUFFIX"
     meet = "until [ -e build/test ] && [ -e build/test2 ]; do sleep 0.1; done"
     with_pytest(f'{arrive}; {meet}; [ "$COLONNADE_TEST_SUFFIX" = test ]')
-    known = {name: Result("2026-01", minutes="9", load="0.1") for name in ("lua", "rules")}
-    head = commit("tests/results.txt", render(known, known))
-    assert script.run_areas(list(known), Path()) == 0
-    lua, rules = (script.read_results()[name] for name in known)
-    assert (lua.passed_commit, lua.minutes, lua.load) == (head, "9", "0.1")
-    assert (rules.passed_commit, rules.minutes) == (head, "0.0")
+    expect(lua=(9, 0.1), rules=(9, 0.1))
+    assert script.run_areas(["lua", "rules"], Path()) == 0
+    recorded = sorted((result.area, result.passed, result.has_company) for result in read_results())
+    assert recorded == [("lua", True, True), ("rules", False, True), ("rules", True, False)]
     assert "rules passed only alone" in capfd.readouterr().out
 
 
 def test_areas_that_never_ran_are_the_oldest():
-    results = {"new": Result("2026-02"), "old": Result("2026-01", failed_at="2026-03"), "red": Result(failed_at="2026")}
-    assert oldest_first(results, [*results, "never"]) == ["never", "red", "old", "new"]
+    results = [ran("red", "2025", False), ran("old", "2026-01"), ran("new", "2026-02"), ran("old", "2026-03", False)]
+    assert oldest_first(results, ["new", "old", "red", "never"]) == ["never", "red", "old", "new"]
 
 
-def test_results_of_two_branches_merge_and_the_latest_runs_count(script):
-    def write(**results):
-        Path("tests/results.txt").write_text(render(results, "abc"))
-        git("commit", "-qam", "results")
-
-    commit(".gitattributes", (ROOT / ".gitattributes").read_text())
-    commit("tests/results.txt", render({}, "abc"))
-    git("branch", "topic")
-    write(a=Result("2026-01"), b=Result(failed_at="2026-01"), c=Result("2026-01"))
-    git("checkout", "-q", "topic")
-    write(b=Result("2026-02"), c=Result(failed_at="2026-02"))
-    git("rebase", "-q", "main")
-    merged = {"a": Result("2026-01"), "b": Result("2026-02"), "c": Result("2026-01", failed_at="2026-02")}
-    assert script.read_results() == merged
-
-
-def test_the_committed_results_can_be_read():
-    assert "gate" in parse((ROOT / "tests/results.txt").read_text())
+@pytest.mark.parametrize("failing", ["", "unit", "linters", "lab"])
+def test_the_gate_fails_if_any_of_its_parts_does(script, monkeypatch, failing):
+    commit("Makefile", f"unit linters:\n\t@test $@ != '{failing}'\n")
+    with_pytest(f"test lab != '{failing}'")
+    monkeypatch.setitem(script.gate.__globals__, "why_no_lab", lambda: None)
+    assert script.gate() == bool(failing)
+    assert [(result.area, result.passed) for result in read_results()] == [("gate", not failing)]

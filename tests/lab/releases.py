@@ -10,6 +10,7 @@ from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from typing import Any
 
+from colonnade.model.site import Role
 from tests.lab.sites import COMMAND, LabSite
 from tests.lab.traffic import traffic
 
@@ -78,7 +79,8 @@ def live(site: LabSite) -> str:
     found = releases(site)
     assert found["unfinished"] is None
     (only,) = (each for each in found["releases"] if each["live_on"])
-    assert {"app1", "app2", "web1", "web2"} <= set(only["live_on"])
+    serving = {server.name for role in (Role.APP, Role.WEB) for server in site.session.site.with_role(role)}
+    assert serving <= set(only["live_on"])
     return str(only["release"])
 
 

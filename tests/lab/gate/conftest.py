@@ -1,24 +1,33 @@
-"""The one site of `make test`."""
+"""The site of `make test`: three servers, with the shortest spec that runs the guestbook."""
 
 from __future__ import annotations
-
-from collections.abc import Iterator
 
 import pytest
 
 from tests.lab.conftest import example
-from tests.lab.probing import add_probe
-from tests.lab.sites import LabSite
+from tests.lab.sites import renamed
+
+SPEC = """\
+name = "shop"
+domain = "shop.example.com"
+servers.all = { a = "203.0.113.2", b = "203.0.113.3", c = "203.0.113.4" }
+apps.web = { path = ".", asgi = "guestbook.main:app", health = "/healthz", migrate = "python -m guestbook.migrate" }
+"""
+
+
+def write_shortest_spec(site):
+    site.spec.write_text(SPEC)
+    renamed(site.spec)
 
 
 @pytest.fixture(scope="package")
-def ten_servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
-    with example("guestbook", tmp_path_factory, add_probe) as site:
+def three_servers(tmp_path_factory):
+    with example("guestbook", tmp_path_factory, write_shortest_spec) as site:
         yield site
 
 
 @pytest.fixture
-def guestbook(ten_servers: LabSite) -> LabSite:
+def site(three_servers):
     """Each test begins with a site that is whole."""
-    ten_servers.await_verdict()
-    return ten_servers
+    three_servers.await_verdict()
+    return three_servers

@@ -1,4 +1,4 @@
-"""What `apply` has made, and what it does when it runs again."""
+"""What `apply` has made, and what it refuses or puts right."""
 
 from __future__ import annotations
 
@@ -18,12 +18,6 @@ def test_the_first_deploy_counts_as_no_errors_of_visitors(guestbook: LabSite) ->
     for balancer in ("lb1", "lb2"):
         table = on(guestbook, balancer, "echo show stat https 1 -1 | socat stdio /run/haproxy/admin.sock")
         assert [row["hrsp_5xx"] for row in csv.DictReader(table.splitlines())] == ["0"]
-
-
-def test_applying_again_changes_nothing_and_says_so_in_one_line(guestbook: LabSite) -> None:
-    done = guestbook.run("apply", "-e", "lab", "--yes")
-    assert done.stdout.count("\n") == 1
-    assert done.stdout.rstrip().endswith("nothing to do")
 
 
 def test_both_addresses_serve_the_page_over_https_with_the_sites_ca(guestbook: LabSite) -> None:

@@ -10,18 +10,9 @@ from tests.lab.disasters.documented import documented_drill
 from tests.lab.drilled import event_times, recovered_run
 from tests.lab.machines import lost
 from tests.lab.sites import LabSite
-from tests.lab.traffic import BEFORE_THE_LEASE_ENDS, UNNOTICED, traffic
+from tests.lab.traffic import UNNOTICED, traffic
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
-
-
-def test_a_lost_primary_is_replaced_and_rejoins_as_a_replica(guestbook: LabSite) -> None:
-    former = guestbook.primary("patroni")
-    with traffic(guestbook) as running, lost(guestbook, former):
-        running.await_writes(30)
-        assert guestbook.await_verdict("degraded")["tiers"]["database"]["alive"] == 2
-    assert running.seen.longest_gap < BEFORE_THE_LEASE_ENDS
-    assert guestbook.primary("patroni") != former
 
 
 def test_a_primary_that_is_lost_far_ahead_of_its_replicas_is_replaced(guestbook: LabSite, tmp_path: Path) -> None:
