@@ -9,19 +9,25 @@ FIGURE = re.compile(r"\d[\d.,]* (?:m?s|%|times|of \d+)(?!\w)")
 
 
 def headline_figures():
+    """Returns the bold words of the section "Figures"."""
     section = README.partition("## Figures")[2].partition("\n## ")[0]
-    return {row[0]: row[-1] for row in table_rows(section)[1:]}
+    return re.findall(r"\*\*(.+?)\*\*", section)
 
 
 def test_each_figure_is_the_one_in_measurements():
-    rows = table_rows((ROOT / "docs/measurements.md").read_text())
-    figures = headline_figures()
-    assert 1 <= len(figures) <= 6
-    assert sorted((row[0], row[1]) for row in rows if row[0] in figures) == sorted(figures.items())
+    results = {row[1] for row in table_rows((ROOT / "docs/measurements.md").read_text())}
+    assert 1 <= len(headline_figures()) <= 5
+    assert set(headline_figures()) <= results
 
 
 def test_it_has_no_other_figures():
-    assert FIGURE.findall(prose(README)) == FIGURE.findall(" ".join(headline_figures().values()))
+    assert FIGURE.findall(prose(README)) == FIGURE.findall(" ".join(headline_figures()))
+
+
+def test_the_first_screen_has_the_spec_and_the_commands():
+    screen = "\n".join(README.splitlines()[:25])
+    wanted = ("```toml", "uv tool install", "colonnade apply", "colonnade deploy", "make demo", "make test", "never")
+    assert [words for words in wanted if words not in screen] == []
 
 
 def test_it_fits_on_two_screens():
