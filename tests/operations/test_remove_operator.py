@@ -43,6 +43,13 @@ def write_spec(spec, *team):
     return load(spec)
 
 
+def test_the_hint_for_a_developer_does_not_make_the_developer_an_operator(steps):
+    steps.spec.write_text(f'{HEAD}{ALL}{APP}[apps.web.developers]\nben = "{BEN.ssh_key}"\n')
+    with pytest.raises(UserError, match="the name of a developer") as caught:
+        removing.find_leaver(load(steps.spec), "ben", ())
+    assert caught.value.hint.startswith("delete the line ben in [apps.web.developers]")
+
+
 @pytest.mark.parametrize(
     ("keys", "problem"),
     [

@@ -31,7 +31,7 @@ SourceArgument = Annotated[
 UrlArgument = Annotated[str, typer.Argument(metavar="URL", help="postgresql://USER:PASSWORD@HOST/DATABASE")]
 TargetArgument = Annotated[Path, typer.Argument(metavar="FILE", help="for pg_restore, or `colonnade db import`")]
 
-app = typer.Typer(help="Import, export or copy an app's database.", no_args_is_help=True)
+app = typer.Typer(help="Move an app's data, open a tunnel to it, or free disk space.", no_args_is_help=True)
 app.command("tunnel")(db_access.tunnel)
 app.command("reader")(db_access.reader)
 

@@ -41,7 +41,7 @@ def scale(
     environment: EnvironmentOption = None,
     yes: YesOption = False,
 ) -> None:
-    """Add or remove servers. Edits the spec and applies it. In the lab it creates and deletes machines."""
+    """Add or remove servers or workers. Edits the spec and applies it. In the lab it creates and deletes machines."""
     loaded = load(file, environment)
     parsed = _parse_targets(loaded, targets or [], remove or [])
     check_addresses(loaded)

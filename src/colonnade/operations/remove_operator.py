@@ -109,6 +109,10 @@ def find_leaver(loaded: Loaded, name: str, history: History) -> OperatorKeys:
     for keys in (*unfinished, *listed, *dropped, *(departure.keys for departure in reversed(former))):
         if keys.name == name:
             return keys
+    for app in loaded.site.apps:
+        if any(developer.name == name for developer in app.developers):
+            hint = f"delete the line {name} in [apps.{app.spec_name}.developers], and run colonnade apply"
+            raise UserError(name, "this is the name of a developer, not of an operator", hint, exit_code=Exit.USAGE)
     hint = nearest(name, [keys.name for keys in listed]) or "write that operator's keys into [operators] first"
     raise UserError(name, "no operator has this name", hint, exit_code=Exit.USAGE)
 
