@@ -68,7 +68,7 @@ GATE = Area(
 UPGRADE = Area(
     Cost(13, 8.5),
     "lab/upgrade",
-    "apply/older_sites onhost/lib/document_versions onhost/lib/manifest onhost/steps/older_apps "
+    "upgrade model/upgrade onhost/lib/document_versions onhost/lib/manifest onhost/steps/older_apps "
     "model/document_versions design/older_defaults onhost/steps/older_defaults",
 )
 

@@ -66,14 +66,3 @@ def test_settings_of_another_runtime_wait_for_their_release(world):
 def test_a_removed_app_stops_before_its_files_go(world):
     steps = [change.step for change in in_order(plan_for(world, WEB)) if change.server == "a"]
     assert steps.index({"op": "stop-app", "app": "notes", "forget": True}) < [s["op"] for s in steps].index("remove")
-
-
-def test_units_that_an_older_colonnade_has_started_are_handed_over_and_not_stopped(world):
-    entry, job = {"component": "app", "running": True, "stamps": []}, "/etc/systemd/system/colonnade-notes-tidy.timer"
-    units = ("colonnade-notes@1.service", "colonnade-notes-count@1.service", "colonnade-notes-tidy.timer")
-    world["a"].manifest["units"] |= dict.fromkeys(units, entry)
-    world["a"].manifest["files"] |= dict.fromkeys((job, "/etc/systemd/system/colonnade-notes@.service"), entry)
-    assert [(change.action, change.target) for change in in_order(plan_for(world, WEB, NOTES))] == [
-        ("adopt", "units of notes"),
-        ("remove", "/etc/systemd/system/colonnade-notes@.service"),
-    ]

@@ -11,8 +11,6 @@ from colonnade.apply.generations import new_generations, removed_apps
 from colonnade.apply.markers import marker_changes
 from colonnade.apply.members import members_change
 from colonnade.apply.new_servers.plan import missing_releases, missing_state_files
-from colonnade.apply.older_sites.app_units import adopt_apps
-from colonnade.apply.older_sites.shared_cache import convert_shared_cache
 from colonnade.apply.standby import standby_markers, while_standing_by
 from colonnade.apply.unit_changes import removed_units, unit_changes
 from colonnade.components import discover
@@ -41,9 +39,8 @@ def make_plan(design: Design, actual: Mapping[str, Actual], stands_by: bool = Fa
     changes = list(standby_markers(design.layout.site, actual) if stands_by else ())
     for name, server in design.servers.items():
         if name in actual:
-            adoptions, state = adopt_apps(design.layout.site, name, actual[name])
+            state = actual[name]
             changes += members_change(design.layout.site.servers, name, state)
-            changes += adoptions
             changes += _prepare(server, state)
             changes += app_package_changes(design.layout, name, state)
             changes += _background_of_removed_apps(design, name, state)
@@ -61,8 +58,7 @@ def make_plan(design: Design, actual: Mapping[str, Actual], stands_by: bool = Fa
     marked = tuple(replace(c, first=_affects_nothing_running(c, actual[c.server])) for c in changes)
     if len(design.servers) == 1:
         marked = tuple(replace(c, effect=NO_OTHER_SERVER) if _stops_requests(c) else c for c in marked)
-    plan = Plan(((PREPARE,), (PROGRAMS,), (RELEASE,), *design.order, (GENERATION,), (RETIRE,)), marked)
-    return convert_shared_cache(plan, design.layout, actual)
+    return Plan(((PREPARE,), (PROGRAMS,), (RELEASE,), *design.order, (GENERATION,), (RETIRE,)), marked)
 
 
 def _stops_requests(change: Change) -> bool:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Literal, NotRequired, TypedDict
 
 from colonnade.model.stored_data import DataNote
+from colonnade.model.upgrade import Upgrade
 from colonnade.onhost.steps.plan_steps import ServerStep
 
 PREPARE = "prepare"
@@ -69,7 +70,7 @@ class Change:
     server: str
     component: str
     action: str
-    """add, change, remove, install, start, restart, reload, stop, run, adopt, remember, send, ship, drain, forget."""
+    """add, change, remove, install, start, restart, reload, stop, run, remember, send, ship, drain, forget."""
     target: str
     effect: str = "none"
     diff: str = field(default="", repr=False)
@@ -107,6 +108,7 @@ class Plan:
     """None before the first apply has ended, and after one by a colonnade that did not record it."""
     data_notes: tuple[DataNote, ...] = ()
     """What the changes do to data."""
+    upgrade: Upgrade = field(default_factory=Upgrade)
 
     @property
     def fresh(self) -> bool:

@@ -40,6 +40,7 @@ from colonnade.operations.site_state import SiteState, read_site_state, read_war
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.spec.secrets.store import store_vault
+from colonnade.upgrade.migrations import run_migrations
 
 
 @dataclass(frozen=True)
@@ -200,10 +201,11 @@ async def _close_unfinished(session: Session, state: SiteState) -> None:
 
 
 async def execute(session: Session, state: SiteState, plan: Plan, deployed_next: Collection[str] = ()) -> None:
-    """Fetches programs, carries out the plan, and records the apply on the servers. Raises the first failure."""
+    """Fetches programs, migrates, carries out the plan, and records the apply. Raises the first failure."""
     fetch_programs(plan, state.actual)
     history = with_this_apply(session.loaded, state.history)
     await record_beginning(state.fleet, state.design.servers, state.actual, history)
+    await run_migrations(session.site, state.fleet, state.actual, session.log)
     with session.operator.apply_progress(plan) as progress:
         roll_out = partial(_roll_out, session, state.fleet, progress, deployed_next)
         if state.removals:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from colonnade.apply.older_sites.shared_cache import require_same_members
 from colonnade.apply.preconditions import (
     require_database_known,
     require_free_ports,
@@ -119,7 +118,6 @@ async def _guard_spec(session: Session, state: SiteState, allowed: Allowed) -> N
 async def _guard_changes(session: Session, state: SiteState, plan: Plan) -> None:
     """Raise UserError unless the servers can take these changes."""
     await require_none_removed(session.site, state.fleet, plan)
-    require_same_members(session.site, state.actual)
     require_free_ports(state.design, state.actual)
     await require_ready_servers(session, state, plan)
     await require_room(session, state, plan)

@@ -17,8 +17,6 @@ from colonnade.apply.decommission.plan import (
     site_during_removal,
 )
 from colonnade.apply.facts import known_facts
-from colonnade.apply.older_sites.breaks import upgrade_warnings
-from colonnade.apply.plan import make_plan
 from colonnade.apply.read import read
 from colonnade.apply.side_effects import failover_default_change, moved_workers
 from colonnade.apply.stored_data.lowered_limits import lowered_limits
@@ -37,7 +35,9 @@ from colonnade.operations.serving_site import stands_by
 from colonnade.operations.session import Session
 from colonnade.operations.uploads.room import require_room_for_uploads
 from colonnade.remote.fleet import Fleet, open_fleet
-from colonnade.spec.secrets.store import doubtful_certificates, is_inherited
+from colonnade.spec.secrets.store import doubtful_certificates
+from colonnade.upgrade.migrations import plan_with_migrations
+from colonnade.upgrade.review import review_upgrade
 
 
 @dataclass(frozen=True)
@@ -64,7 +64,7 @@ class SiteState:
 
     def plan(self) -> Plan:
         """Returns everything that an apply will do, including removals of servers."""
-        plan = make_plan(self.design, self.actual, self.stands_by)
+        plan = plan_with_migrations(self.design, self.actual, self.stands_by)
         additions = plan_additions(self.transition, self.design, self.actual).changes if self.removals else ()
         changes = tuple(change for removal in self.removals for change in removal_changes(removal))
         admissions = tuple(change for change in additions if change.server not in self.design.servers)
@@ -73,30 +73,29 @@ class SiteState:
 
 
 async def review_data(session: Session, state: SiteState, plan: Plan, intent: Intent) -> tuple[Plan, list[UserError]]:
-    """Return the plan with notes on what it does to data, and the reasons for which `apply` refuses it."""
+    """Return the plan with notes on data and on an upgrade, and the reasons for which `apply` refuses it."""
     if not plan.changes:
         return plan, []
     inventory = await read_inventory(session.site, state.fleet, state.actual)
     limits = lowered_limits(only_finished(state.history), session.loaded.values)
     notes = (*data_notes(session.site, inventory), *limits)
-    return replace(plan, data_notes=notes), list(refusals(session.site, inventory, intent))
+    upgrade, of_upgrade = await review_upgrade(state.design.layout, session.loaded.values, state.fleet, state.actual)
+    return replace(plan, data_notes=notes, upgrade=upgrade), [*refusals(session.site, inventory, intent), *of_upgrade]
 
 
 async def read_warnings(session: Session, state: SiteState) -> list[str]:
     """Returns the warnings that go with a plan.
 
     They cover certificates that browsers refuse, apps that do not serve meanwhile, databases that stay as they are,
-    defaults that change, what an upgrade breaks, and servers that are too small.
+    defaults that change, and servers that are too small.
     """
     layout, certificates = state.design.layout, doubtful_certificates(session.loaded, session.vault)
     change = failover_default_change(session.site, state.actual)
-    inherited = [name for name in session.loaded.secret_commands if is_inherited(session.loaded, name)]
     return [
         *(str(problem.error(session.loaded.positions)) for problem in certificates),
         *moved_workers(layout, state.actual),
         *await database_notes(layout, state.fleet, state.actual),
         *([change] if change else []),
-        *upgrade_warnings(layout.site, state.actual, inherited),
         # Machines of a lab share this computer's memory.
         *(memory_warnings(layout) if not session.loaded.is_lab else ()),
     ]

@@ -33,10 +33,11 @@ COMMAND = (
     "/usr/bin/python3 -I -S -c "
     '\'import sys;i=sys.stdin.buffer;exec(compile(i.read(int(i.readline())),"colonnade","exec"))\''
 )
+MADE_BY_BOOT = ("colonnade", "colonnade.onhost", "colonnade.version")
 BOOT = f"""
 import binascii, json, os, sys, types, zlib
 os.umask(0o022)
-for name in ("colonnade", "colonnade.onhost", "colonnade.version"):
+for name in {MADE_BY_BOOT}:
     sys.modules[name] = types.ModuleType(name)
     sys.modules[name].__path__ = []
 sys.modules["colonnade.version"].VERSION = "{VERSION}"
@@ -173,7 +174,7 @@ def _request(
 def _modules(remote: Remote | None, step: Callable[..., object]) -> list[str]:
     """Returns the modules that the server needs for the step. BOOT makes the packages and the version itself."""
     needed = () if isinstance(remote, KeyRemote) else ("colonnade.onhost.lib.answers", *needed_modules(step.__module__))
-    return [name for name in dict.fromkeys(needed) if name.startswith("colonnade.onhost.")]
+    return [name for name in dict.fromkeys(needed) if name not in MADE_BY_BOOT]
 
 
 def _line(request: Mapping[str, Any], modules: Iterable[str], *, more: bool, compress: bool = False) -> bytes:

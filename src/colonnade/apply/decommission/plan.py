@@ -107,7 +107,7 @@ def plan_additions(transition: Design, target: Design, actual: Mapping[str, Actu
         starts = change.first or change.stops or change.action == "start"
         if starts and (change.server, change.component) in removed:
             return False
-        if (change.component == GENERATION or change.step["op"] == "adopt-app") and (change.server, "app") in removed:
+        if change.component == GENERATION and (change.server, "app") in removed:
             return False
         return change.server in target.servers or (change.component in admitting and not change.stops)
 

@@ -13,6 +13,7 @@ from colonnade.model.plan import Change, LastApply, Plan
 from colonnade.model.plurals import counted
 from colonnade.model.site import Site
 from colonnade.model.stored_data import DataNote
+from colonnade.model.upgrade import Upgrade
 
 SIGNS = {"add": "+", "install": "+", "start": "+", "remove": "-", "stop": "-"}
 VERSION = 1
@@ -44,11 +45,12 @@ def _short(target: str) -> str:
 
 
 def summary(plan: Plan) -> str:
-    """Returns a plan's last lines: notes on data, what has changed since the last apply, and the interruption."""
+    """Returns a plan's last lines: notes on data and on an upgrade, the changes' cause, and the interruption."""
     servers = len({change.server for change in plan.changes})
     size = f"{counted(len(plan.changes), 'change')} on {counted(servers, 'server')}"
     text = f"Plan: {size}. Interruption: {interruption(plan)}."
     lines = [line for note in plan.data_notes for line in _data_note(note)]
+    lines += _upgrade_lines(plan.upgrade)
     if plan.last_apply:
         lines.append(since(plan.last_apply))
     return "\n".join([*lines, text])
@@ -60,6 +62,15 @@ def _data_note(note: DataNote) -> Iterator[str]:
     yield from (f"    {data}" for data in note.stays)
     if note.delete:
         yield f"  To delete the data after this apply: {note.delete}"
+
+
+def _upgrade_lines(upgrade: Upgrade) -> Iterator[str]:
+    """Yields a line for each migration, and each changed default with the line that keeps its old value."""
+    yield from (f"Migration {migration}." for migration in upgrade.migrations)
+    for change in upgrade.defaults:
+        yield f"! {change.key}: new default: {change.text}"
+        if change.keep:
+            yield f"  To keep the old behaviour: {change.keep}"
 
 
 def since(last: LastApply) -> str:
@@ -74,7 +85,7 @@ def interruption(plan: Plan) -> str:
     if plan.fresh:
         return "none, nothing serves yet"
     effects = {change.effect for change in plan.changes if change.is_noticed}
-    return "; ".join(sorted(effects)) or "none"
+    return "; ".join(sorted(filter(None, {*effects, plan.upgrade.interruption}))) or "none"
 
 
 def as_document(
@@ -97,6 +108,8 @@ def as_document(
         ],
         "interruption": interruption(plan),
         "data": [asdict(note) for note in plan.data_notes],
+        "migrations": list(plan.upgrade.migrations),
+        "defaults": [{"key": c.key, "text": c.text, "keep": c.keep} for c in plan.upgrade.defaults],
         "refusals": list(refusals),
         "last_apply": asdict(plan.last_apply) if plan.last_apply else None,
         "unreachable": {name: error.problem for name, error in failures.items()},

@@ -21,10 +21,8 @@ from colonnade.onhost.lib.manifest import load_manifest, save_manifest
 from colonnade.onhost.steps import plan_steps as plan
 from colonnade.onhost.steps.access_lease import AccessLease, undone_unless_confirmed
 from colonnade.onhost.steps.app_packages import install_app_packages
-from colonnade.onhost.steps.older_apps import adopt_app
 from colonnade.onhost.steps.packages import install_packages, lift_policy, require_reboot, upgrade_packages
 from colonnade.onhost.steps.pausing import stop_app
-from colonnade.onhost.steps.release_state import one_at_a_time
 from colonnade.onhost.steps.replace_files import check_file, discard, give, read_file, replace_files
 from colonnade.onhost.steps.units import DAEMON_RELOAD, NotReady, Systemd, restart_unit, start_unit, stop_unit
 from colonnade.onhost.steps.waiting import watched
@@ -105,9 +103,6 @@ def _run_step(step: plan.ServerStep, manifest: Document) -> None:
         restart_unit(step)
     elif step["op"] == "task":
         run_task(step, manifest)
-    elif step["op"] == "adopt-app":
-        with one_at_a_time():
-            adopt_app(step["app"], manifest)
     elif step["op"] == "stop-app":
         stop_app(step)
     elif step["op"] == "marker":

@@ -13,8 +13,9 @@ from collections.abc import Mapping
 
 from colonnade.onhost.lib.answers import Document
 from colonnade.onhost.lib.commands import run
-from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.files import LOCK, exclusive, write_atomically
 from colonnade.onhost.lib.hashes import digest
+from colonnade.onhost.lib.manifest import load_manifest, save_manifest
 from colonnade.onhost.lib.unit_names import AppUnit, is_worker, parse_unit, slot_of
 from colonnade.onhost.steps import app_settings, app_units, background, release_state, workers
 from colonnade.onhost.steps.app_settings import (
@@ -27,7 +28,7 @@ from colonnade.onhost.steps.app_settings import (
     variable_names,
 )
 from colonnade.onhost.steps.app_units import Generation, boot_link, reload_systemd
-from colonnade.onhost.steps.release_state import discard, kept, link, pointed, root_of
+from colonnade.onhost.steps.release_state import discard, kept, link, one_at_a_time, pointed, root_of
 
 Entries = Mapping[str, Mapping[str, object]]
 
@@ -55,8 +56,29 @@ def older_apps(manifest: Document) -> dict[str, list[str]]:
     return apps
 
 
+def without_app(app: str, manifest: Document) -> Document:
+    """Returns the manifest without the units and files that the app's generation takes over."""
+    units, job_files = older_units(app, manifest["units"]), older_job_files(app, manifest["files"])
+    return {
+        **manifest,
+        "units": {name: entry for name, entry in manifest["units"].items() if name not in units},
+        "files": {path: entry for path, entry in manifest["files"].items() if path not in job_files},
+    }
+
+
+@one_at_a_time()
+def adopt_apps(apps: list[str]) -> None:
+    """Turns the units of each app into a generation, and then takes them out of the manifest."""
+    for app in apps:
+        with exclusive(LOCK, 30):
+            manifest = load_manifest()
+            if older_units(app, manifest["units"]):
+                adopt_app(app, manifest)
+                save_manifest(without_app(app, manifest))
+
+
 def adopt_app(app: str, manifest: Document) -> None:
-    """Gives each unit that runs a file of its own, and takes the app's units out of the manifest."""
+    """Gives each unit that runs a file of its own."""
     units, job_files = older_units(app, manifest["units"]), older_job_files(app, manifest["files"])
     if release := pointed(root_of(app), "current"):
         _make_generation(app, release, units)
@@ -67,8 +89,6 @@ def adopt_app(app: str, manifest: Document) -> None:
     for unit in set(units) - set(app_units.written_units(app)):
         discard(boot_link(unit))
     reload_systemd()
-    manifest["units"] = {name: entry for name, entry in manifest["units"].items() if name not in units}
-    manifest["files"] = {path: entry for path, entry in manifest["files"].items() if path not in job_files}
 
 
 def _make_generation(app: str, release: str, units: list[str]) -> None:

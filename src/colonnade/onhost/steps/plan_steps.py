@@ -127,11 +127,6 @@ class RunTask(TypedDict):
     stamp: str
 
 
-class AdoptApp(TypedDict):
-    op: Literal["adopt-app"]
-    app: str
-
-
 class StopApp(TypedDict):
     op: Literal["stop-app"]
     app: str
@@ -187,7 +182,6 @@ ServerStep = (
     | StopUnit
     | RestartUnit
     | RunTask
-    | AdoptApp
     | StopApp
     | SetMarker
     | RememberServers

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from colonnade.apply.older_sites.shared_cache import UNIT, require_same_members
-from colonnade.apply.plan import make_plan
-from colonnade.errors import UserError
+from colonnade.upgrade.migrations import plan_with_migrations
+from colonnade.upgrade.review import missing_servers
+from colonnade.upgrade.shared_cache import UNIT
 from tests.apply.machine import Running
 from tests.apply.world import applied, carry_out, in_order, read
 from tests.sites import without
@@ -24,7 +24,7 @@ def old_site():
 
 def test_each_step_ends_on_all_servers_before_the_next_begins(old_site):
     world, design = old_site
-    plan = make_plan(design, read(world))
+    plan = plan_with_migrations(design, read(world))
     steps = ["check shared cache", "stop cache primary", "copy shared cache"]
     assert [change.target for change in in_order(plan) if change.target in steps] == [s for s in steps for _ in world]
     assert all(change.first for change in plan.changes), "or servers would take turns, and the cache be out meanwhile"
@@ -32,24 +32,23 @@ def test_each_step_ends_on_all_servers_before_the_next_begins(old_site):
 
 def test_an_interrupted_conversion_goes_on_and_copies_before_it_starts_a_valkey(old_site):
     world, design = old_site
-    plan = make_plan(design, read(world))
+    plan = plan_with_migrations(design, read(world))
     for steps in range(len(plan.changes)):
         machines = {name: machine.copy() for name, machine in world.items()}
         carry_out(plan, machines, steps)
-        rest = make_plan(design, read(machines))
+        rest = plan_with_migrations(design, read(machines))
         for name in machines:
             targets = [change.target for change in in_order(rest) if change.server == name]
             if "valkey-server@web.service" in targets:
                 assert "copy shared cache" in targets[: targets.index("valkey-server@web.service")]
         carry_out(rest, machines)
-        assert not make_plan(design, read(machines)).changes
+        assert not plan_with_migrations(design, read(machines)).changes
 
 
 def test_the_conversion_needs_every_server(old_site):
     world, design = old_site
     site, actual = design.layout.site, read(world)
-    require_same_members(site, actual)
-    with pytest.raises(UserError, match="needs every server"):
-        require_same_members(site, {name: actual[name] for name in "bc"})
-    with pytest.raises(UserError, match="needs every server"):
-        require_same_members(without(site, "a"), actual)
+    assert not list(missing_servers(site, actual))
+    for spec, servers in ((site, {name: actual[name] for name in "bc"}), (without(site, "a"), actual)):
+        (error,) = missing_servers(spec, servers)
+        assert "needs every server" in error.problem

@@ -1,4 +1,4 @@
-"""Converts a site of release b61844d, whose apps share one Valkey, to a Valkey for each app with the same data. Pure.
+"""Converts a site of 0.1.0, whose apps share one Valkey, to a Valkey for each app with the same data. Pure.
 
 The two kinds cannot replicate from each other, so the cache cannot change a server at a time. All servers change
 together, and the local proxies hold new connections until the new primaries answer.
@@ -10,11 +10,9 @@ import shlex
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from colonnade.apply.members import known_members
 from colonnade.components.app.api import account
 from colonnade.components.local_proxy import api as local_proxy
 from colonnade.components.valkey.api import ASK, DATA, memory
-from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from colonnade.model.layout import Layout
 from colonnade.model.plan import RETIRE, Change, Plan
@@ -34,36 +32,20 @@ HELD = f"{DATA}/held"
 INFO = f"{ASK} {PORT} INFO"
 
 
-def has_shared_cache(actual: Mapping[str, Actual]) -> bool:
-    return any(_runs_shared_cache(state) for state in actual.values())
-
-
-def _runs_shared_cache(actual: Actual) -> bool:
+def runs_shared_cache(actual: Actual) -> bool:
     return bool(actual.manifest["units"].get(UNIT, {}).get("running"))
-
-
-def require_same_members(site: Site, actual: Mapping[str, Actual]) -> None:
-    """Raises UserError unless all servers take part: the first cache server becomes the primary, with its own data."""
-    if not has_shared_cache(actual):
-        return
-    before = {name: member.roles for name, member in known_members(actual).items()}
-    if before != {server.name: server.roles for server in site.servers if server.name in actual}:
-        problem = "the first apply after this upgrade needs every server of the last apply, in the same roles"
-        hint = "apply with [servers] as it was and all servers reachable, then change them"
-        raise UserError(site.name, f"{problem}; nothing was changed", hint)
 
 
 def convert_shared_cache(plan: Plan, layout: Layout, actual: Mapping[str, Actual]) -> Plan:
     """Adds the conversion to the plan.
 
-    It runs in the firewall's turn, because the new firewall closes the shared cache's port.
+    It runs in the firewall's turn, because the new firewall closes the shared cache's port. All servers must take
+    part: the first cache server becomes the primary, with its own data.
     """
-    if not has_shared_cache(actual):
-        return plan
     changes = [_rescheduled(change) for change in plan.changes]
     for server in layout.site.servers:
         if server.name in actual:
-            changes = _with_steps(changes, layout, server, _runs_shared_cache(actual[server.name]))
+            changes = _with_steps(changes, layout, server, runs_shared_cache(actual[server.name]))
     at = next(i for i, phase in enumerate(plan.phases) if "nftables" in phase)
     return replace(plan, phases=(*plan.phases[:at], (CHECK,), (HOLD,), (MOVE,), *plan.phases[at:]), changes=(*changes,))
 
