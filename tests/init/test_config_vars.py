@@ -34,7 +34,7 @@ def test_each_form_gives_the_same_values(text):
     [
         ("KEY=pa$word", "pa$word"),
         ("KEY='${HOME} $KEY # x'", "${HOME} $KEY # x"),
-        (r"KEY='a\\b'", r"a\b"),
+        (r"KEY='a\b'  # c\\d", r"a\b"),
         (r'''KEY="it's \$KEY\! \` \\\$ \\n \"\nend"''', "it's $KEY! ` \\$ \\n \"\nend"),
         ('KEY="-----BEGIN\nabc==\n-----END"', "-----BEGIN\nabc==\n-----END"),
         ("KEY=", ""),
@@ -63,6 +63,9 @@ def test_a_value_is_read_exactly(line, value):
         ('{"KEY": ["s3cret"]}', "KEY: expected a text"),
         ('{"KEY": "s3cret\\u0000"}', "zero byte"),
         ('{"KEY": "s3cret"', ".env:1: not JSON"),
+        (r"KEY='\\s3cret\scans'", ".env:1: KEY: some programs read two backslashes"),
+        pytest.param('{"KEY": ' + "[" * 3000 + "]" * 3000 + "}", "expected", id="deep"),
+        pytest.param('{"KEY": ' + "1" * 5000 + "}", "KEY: expected a text", id="long number"),
         ("# nothing\n", "there are no variables"),
     ],
 )

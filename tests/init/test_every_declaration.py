@@ -108,7 +108,7 @@ LINES = {
     "Dockerfile": (
         DOCKERFILE,
         [
-            *("ENV {WORD}=1", "ENV {WORD} a b", "ENV PIP_{WORD}=1", "ARG {WORD}=1", "RUN {word}", "{WORD} {word}"),
+            *("ENV {WORD}=1", "ENV {WORD} a b", "ENV PIP_{WORD}=1", "ARG {WORD}=1", "RUN {word}"),
             *("VOLUME /{word}", "VOLUME {word}", "EXPOSE 81", "USER {word}", "HEALTHCHECK CMD {word}"),
             *("STOPSIGNAL SIGINT", "CMD {word}", "ENTRYPOINT {word}", "CMD gunicorn app:app --workers 9"),
             "CMD gunicorn app:app --{word} 1",

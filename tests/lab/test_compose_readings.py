@@ -10,11 +10,10 @@ from typing import Any
 
 import pytest
 
-from colonnade.init import compose_file
 from colonnade.init.compose_file import read_compose
 from colonnade.init.interpolation import assignments
 from colonnade.lab import apt_sources, host, image
-from tests.init.projects import initialised, write
+from tests.init.projects import write
 
 pytestmark = pytest.mark.lab
 
@@ -108,14 +107,13 @@ def expanded(program: str, folder: Path) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("name", PROJECTS)
-def test_both_readings_agree(program: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str) -> None:
+def test_both_readings_agree(program: str, tmp_path: Path, name: str) -> None:
     write(tmp_path, PROJECTS[name])
-    monkeypatch.setattr(compose_file, "PROGRAMS", ())
+    options = ("--format=json", "--no-interpolate", "--no-normalize", "--no-consistency")
+    command = (program, "--profile=*", f"--env-file={os.devnull}", "config", *options)
+    (tmp_path / "resolved.yaml").write_bytes(subprocess.check_output(command, cwd=tmp_path, env={"PATH": os.defpath}))
     own = read_compose(tmp_path, tmp_path / "compose.yaml")
-    monkeypatch.setattr(compose_file, "PROGRAMS", ((program,),))
-    by_compose = read_compose(tmp_path, tmp_path / "compose.yaml")
-    assert (by_compose.is_by_compose, own.is_by_compose) == (True, False), by_compose.refusal
-    assert own.services == by_compose.services
+    assert own.services == read_compose(tmp_path, tmp_path / "resolved.yaml").services
     for service, stated in expanded(program, tmp_path).items():
         # What refers to a value of .env stays unresolved.
         private = {"SIGNUP": "${SIGNUP}", "TAG": "${TAG}"} if name == "variables" else {}
@@ -125,12 +123,3 @@ def test_both_readings_agree(program: str, tmp_path: Path, monkeypatch: pytest.M
 def test_a_file_of_variables(program: str, tmp_path: Path) -> None:
     write(tmp_path, {"compose.yaml": "services: {web: {image: a, env_file: a.env}}", "a.env": FILE_OF_VARIABLES})
     assert assignments(FILE_OF_VARIABLES) == expanded(program, tmp_path)["web"]["environment"]
-
-
-def test_compose_expands_no_secret(program: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(compose_file, "PROGRAMS", ((program,),))
-    monkeypatch.setenv("OF_SHELL", "hidden")
-    web = "{image: a, command: 'run ${TOKEN}', env_file: .env, environment: [OF_SHELL, 'LINK=${TOKEN}', A=1]}"
-    result = initialised(tmp_path, {"compose.yaml": f"services: {{web: {web}}}", ".env": "TOKEN=hidden\n"})
-    assert read_compose(tmp_path, tmp_path / "compose.yaml").is_by_compose
-    assert "hidden" not in f"{result.text}{result.account}"

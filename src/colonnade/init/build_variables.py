@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path, PurePosixPath
 
 from colonnade.errors import UserError
@@ -71,10 +72,12 @@ def _with_arguments(dockerfile: str, names: list[str]) -> str:
 def argument_names(dockerfile: str) -> set[str]:
     """Returns the names in the ARG lines of a Dockerfile's stages. No RUN sees an ARG from above the first FROM."""
     names, is_in_stage = set[str](), False
-    for instruction in read_instructions(dockerfile):
-        is_in_stage = is_in_stage or instruction.name == "FROM"
-        if instruction.name == "ARG" and is_in_stage:
-            names.update(word.partition("=")[0] for word in instruction.argument.split())
+    # The engine judges the syntax of a Dockerfile that is built.
+    with suppress(UserError):
+        for instruction in read_instructions(dockerfile, "Dockerfile"):
+            is_in_stage = is_in_stage or instruction.name == "FROM"
+            if instruction.name == "ARG" and is_in_stage:
+                names.update(word.partition("=")[0] for word in instruction.argument.split())
     return names
 
 

@@ -76,8 +76,6 @@ def read_services(app: FoundApp, root: Path, source: str) -> None:
     compose = read_compose(root, root / source)
     for path in compose.files[1:]:
         app.account.declare("file", os.path.relpath(path, root), source).use("apps.web")
-    if compose.refusal:
-        app.remarks.append(f"compose refuses {source}, so init read it by itself: {compose.refusal}")
     app.account.hand_over(compose.other_keys, source, NO_EFFECT)
     services = {name: with_source(root, service) for name, service in compose.services.items()}
     reasons = NO_EFFECT | NO_PLACE

@@ -1,14 +1,9 @@
-"""A compose file as compose reads it: by `compose config` where that is installed, else by the specification."""
+"""A compose file as the Compose specification reads it, with its `include` and `extends`."""
 
 from __future__ import annotations
 
-import json
 import os
 import re
-import shutil
-import subprocess
-from collections.abc import Iterator
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -18,10 +13,6 @@ from colonnade.init.documents import as_list, as_table, as_text, read_document, 
 from colonnade.init.interpolation import Values, assignments, interpolate
 
 Service = dict[str, Any]
-PROGRAMS = (("docker", "compose"), ("docker-compose",))
-CONFIG = ("--profile=*", "config", "--format=json", "--no-interpolate", "--no-normalize", "--no-consistency")
-"""Variables stay unexpanded, and files of variables unread: compose would print the secrets in them."""
-SECONDS = 30
 READ_OR_IGNORED = re.compile(r"services|include|x-.*")
 LONG_FORMS = {
     "ports": ("target", "published", "protocol", "mode", "host_ip"),
@@ -41,40 +32,16 @@ class ComposeFile:
     other_keys: dict[str, Any]
     files: list[Path]
     """The compose file, and the files that it includes or extends."""
-    is_by_compose: bool
-    refusal: str = ""
-    """The error with which compose refuses the file; empty if it accepts the file."""
 
 
 def read_compose(root: Path, path: Path) -> ComposeFile:
-    """Reads a compose file, with the help of compose if it is installed. colonnade reads it first: compose has no
-    limits, and would download an `include` that is no local file.
-    """
+    """Reads a compose file. Raises UserError."""
     # The values of .env are private, so whatever refers to them stays unresolved.
     dotenv = assignments(read_even_private(path.with_name(".env")))
     reader = _Reader(root, {name: None if value else "" for name, value in dotenv.items()})
-    services, refusal = reader.services(path), ""
+    services = reader.services(path)
     other_keys = {key: value for key, value in reader.document(path).items() if not READ_OR_IGNORED.fullmatch(key)}
-    for done in _configs(path):
-        if done.returncode == 0:
-            stated = _filled(json.loads(done.stdout, parse_int=str, parse_float=str).get("services"), reader.values)
-            services = {name: reader.normalised(stated[name], path.parent) for name in services if name in stated}
-            return ComposeFile(services, other_keys, list(reader.documents), True)
-        # An older compose lacks an option, and docker may lack compose.
-        if not re.search(r"(?i)unknown (shorthand )?(flag|command)|not a docker command|usage:", done.stderr):
-            refusal = done.stderr.strip().rpartition("\n")[2].replace(f"{root}/", "")
-    return ComposeFile(services, other_keys, list(reader.documents), False, refusal)
-
-
-def _configs(path: Path) -> Iterator[subprocess.CompletedProcess[str]]:
-    """Yields the answer of each compose that is installed. They get no variables of the shell or of `.env`."""
-    variables = {name: os.environ[name] for name in ("PATH", "HOME", "DOCKER_CONFIG") if name in os.environ}
-    for program in (program for program in PROGRAMS if shutil.which(program[0])):
-        command = (*program, "--project-name=init", f"--env-file={os.devnull}", f"--file={path}", *CONFIG)
-        with suppress(OSError, subprocess.TimeoutExpired):
-            yield subprocess.run(
-                command, stdin=subprocess.DEVNULL, capture_output=True, text=True, env=variables, timeout=SECONDS
-            )
+    return ComposeFile(services, other_keys, list(reader.documents))
 
 
 class _Reader:
@@ -113,14 +80,14 @@ class _Reader:
         services = as_table(self.document(path).get("services"))
         if name not in services:
             raise UserError(str(path), f"there is no service {name} to extend", "correct extends")
-        service = self.normalised(as_table(services[name]), path.parent)
+        service = self._normalised(as_table(services[name]), path.parent)
         if extends := service.pop("extends", None):
             base = as_table(extends) or {"service": extends}
             file = self._follow(path, base.get("file", path.name))
             return _merged(self._service(file, as_text(base.get("service"))), service)
         return service
 
-    def normalised(self, stated: Service, folder: Path) -> Service:
+    def _normalised(self, stated: Service, folder: Path) -> Service:
         """Returns the service with one form for each key, and with paths relative to the project's root."""
         service = {key: value for key, value in stated.items() if value is not None and not key.startswith("x-")}
         for key, known in LONG_FORMS.items():

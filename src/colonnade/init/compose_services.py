@@ -41,7 +41,7 @@ def web_build(root: Path, services: Mapping[str, Service], python_folder: str | 
         return Build(context, usual, "")
     target = as_text(build.get("target"))
     if DEVELOPMENT_STAGE.fullmatch(target):
-        stages = read_stages(read_text(root / context / file))
+        stages = read_stages(read_text(root / context / file), file)
         target = next(filter(PRODUCTION_STAGE.fullmatch, stages), target)
     return Build(context, file, target)
 

@@ -71,9 +71,11 @@ def _without_surroundings(text: str) -> str:
 def _json(text: str, file: str) -> Iterator[Assignment]:
     """Yields the assignments of a JSON object. Raises `UserError` for invalid JSON or a value that is no string."""
     try:
-        pairs = json.loads(text, object_pairs_hook=tuple)
+        pairs = json.loads(text, object_pairs_hook=tuple, parse_int=float)
     except json.JSONDecodeError as error:
         raise UserError(f"{file}:{error.lineno}", f"not JSON: {error.msg}", USE_JSON) from None
+    except RecursionError:
+        raise UserError(file, "expected names with texts, got lists or tables in each other", USE_JSON) from None
     for name, value in pairs:
         if not isinstance(value, str):
             raise UserError(file, f"{name}: expected a text in double quotes", USE_JSON)
@@ -110,6 +112,9 @@ def _dotenv(text: str, file: str) -> Iterator[Assignment]:
         if not quote and value.startswith((*CURLY_QUOTES, "`")):
             problem = f"{name}: the value begins with a curly quote or a backtick"
             raise UserError(f"{file}:{line}", problem, "put the value in straight single quotes")
+        if quote == "'" and "\\\\" in binding.original.string.rpartition("'")[0]:
+            problem = f"{name}: some programs read two backslashes in single quotes as one, and others do not"
+            raise UserError(f"{file}:{line}", problem, f"delete the line, and run colonnade secrets set {name}")
         unescaped = value
         if quote == '"':
             value = _reparsed(ESCAPE.sub(_without_shell_escape, binding.original.string))

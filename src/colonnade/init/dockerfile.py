@@ -58,7 +58,9 @@ def read_for_python(app: FoundApp, root: Path, source: str) -> None:
     """Translates the Dockerfile of an app that runs without its image. `declared_start` reads how it starts."""
     stage = running_stage(app, root)
     app.account.declare("file", source, source).use("apps.web")
-    instructions = {f"{item.name} in line {item.line}": item for item in read_instructions(read_text(root / source))}
+    instructions = {
+        f"{item.name} in line {item.line}": item for item in read_instructions(read_text(root / source), source)
+    }
     document = app.account.hand_over({name: item.argument for name, item in instructions.items()}, source, {})
     document.leave_out(WITHOUT_IMAGE)
     last = {item.name: item for item in stage if item.name in ("CMD", "ENTRYPOINT", "HEALTHCHECK")}
@@ -177,7 +179,8 @@ def _words(argument: str) -> str:
 def running_stage(app: FoundApp, root: Path) -> Stage:
     """Returns the stage that runs, of the Dockerfile that init writes or of the deployment's; empty without either."""
     written = app.files.get(PurePosixPath(str(app.image.get("dockerfile", ""))))
-    stages = read_stages(written or app.deployment.text(root, app.deployment.dockerfile or ""))
+    file = app.deployment.dockerfile or ""
+    stages = read_stages(written or app.deployment.text(root, file), file)
     return stages.get(app.deployment.target.lower()) or next(reversed(stages.values()), [])
 
 

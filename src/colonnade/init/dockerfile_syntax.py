@@ -6,10 +6,20 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from colonnade.errors import UserError
 from colonnade.init.interpolation import Unresolved, interpolate
 from colonnade.init.shell_steps import words_of
 
-HERE_DOCUMENT = re.compile(r"""(?<!<)<<-?["']?([A-Za-z_]\w*)""")
+INSTRUCTIONS = {
+    *("ADD", "ARG", "CMD", "COPY", "ENTRYPOINT", "ENV", "EXPOSE", "FROM", "HEALTHCHECK", "LABEL", "MAINTAINER"),
+    *("ONBUILD", "RUN", "SHELL", "STOPSIGNAL", "USER", "VOLUME", "WORKDIR"),
+}
+WITH_DOCUMENTS = ("ADD", "COPY", "RUN", "ONBUILD")
+HERE_DOCUMENT = re.compile(
+    r"""\\.|'[^']*'|"(?:\\.|[^"\\])*+"|(?<!\S)\d*<<-?\s*(["']?)(?P<end>[A-Za-z_][\w.-]*)\1(?!\S)"""
+)
+"""Also matches escapes and quoted texts, in which no here-document begins."""
+BACKTICK_ESCAPES = re.compile(r"(?i)(#.*=.*\n)*?# *escape *= *`")
 LONGEST_VALUE = 10_000
 """Variables that refer to each other can double in each line."""
 
@@ -24,27 +34,36 @@ Stage = list[Instruction]
 """Instructions, after those of the stage that it is built on."""
 
 
-def read_instructions(text: str) -> Iterator[Instruction]:
-    """Yields the instructions, each with its continued lines and without its here-document."""
-    lines = enumerate(text.split("\n"), 1)
-    code = ((number, line.strip()) for number, line in lines if line.strip()[:1] not in ("", "#"))
+def read_instructions(text: str, file: str) -> Iterator[Instruction]:
+    """Yields the instructions, each with its continued lines and without its here-documents.
+
+    Raises UserError for an unknown instruction, and for a here-document without an end.
+    """
+    escape = "`" if BACKTICK_ESCAPES.match(text) else "\\"
+    lines = enumerate(map(str.strip, text.split("\n")), 1)
+    code = ((number, line) for number, line in lines if line[:1] not in ("", "#"))
     for number, first in code:
         parts = [first]
-        while parts[-1].endswith("\\"):
-            parts[-1] = parts[-1].removesuffix("\\").rstrip()
+        while parts[-1].endswith(escape):
+            parts[-1] = parts[-1].removesuffix(escape).rstrip()
             parts.append(next(code, (0, ""))[1])
-        whole = " ".join(parts)
-        if end := HERE_DOCUMENT.search(whole):
-            next((line for _, line in code if line == end[1]), None)
-        if match := re.fullmatch(r"(\S+)\s+(?:--platform=\S+\s+)?(\S.*)", whole):
-            yield Instruction(match[1].upper(), match[2], number)
+        match = re.fullmatch(r"(\S+)\s+(?:--platform=\S+\s+)?(\S.*)", " ".join(parts).strip())
+        if not match or match[1].upper() not in INSTRUCTIONS:
+            problem = "expected an instruction such as RUN or COPY, and its argument"
+            raise UserError(f"{file}:{number}", problem, f"correct the line, or end the line above with {escape}")
+        name, argument = match[1].upper(), match[2]
+        ends = [word["end"] for word in HERE_DOCUMENT.finditer(argument) if word["end"] and name in WITH_DOCUMENTS]
+        for end in ends:
+            if not any(line == end for _, line in code):
+                raise UserError(f"{file}:{number}", "the here-document does not end", f"add a line {end} below it")
+        yield Instruction(name, argument, number)
 
 
-def read_stages(text: str) -> dict[str, Stage]:
+def read_stages(text: str, file: str) -> dict[str, Stage]:
     """Splits a Dockerfile into stages, by name, or by number for stages without a name."""
     stages = dict[str, Stage]()
     stage = Stage()
-    for instruction in read_instructions(text):
+    for instruction in read_instructions(text, file):
         if instruction.name != "FROM":
             stage.append(instruction)
             continue
