@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 import pytest
@@ -237,3 +237,22 @@ def test_a_script_with_three_conditions_is_python_or_has_a_reason():
     assert branches("[ -e a ] || exit\nuntil ready; do\n    case $1 in b) exit ;; esac\ndone")
     assert not branches("# if a; if b\n[ -e a ] || [ -e b ]\nls | while read -r name; do rm $name; done")
     assert sorted(path.stem for path in SOURCE.rglob("*.sh") if branches(path.read_text())) == list(BRANCHING_SCRIPTS)
+
+
+def files_with(pattern: str, paths: Iterable[Path]) -> set[str]:
+    return {str(path.relative_to(SOURCE)) for path in paths if re.search(pattern, path.read_text())}
+
+
+def test_one_module_starts_transient_units_and_timers():
+    """A reload of systemd begins a timer anew that has only --on-active. The reboot's timer lasts a second."""
+    assert files_with(r'"systemd-run\b', SOURCE.glob("onhost/**/*.py")) == {"onhost/lib/transient_units.py"}
+    sources = (path for path in SOURCE.rglob("*") if path.suffix in (".py", ".sh", ".j2"))
+    assert files_with("--on-active=", sources) == {"onhost/lib/transient_units.py", "operations/patch/reboots.py"}
+
+
+def test_one_module_writes_the_command_line_of_psql():
+    """Without -X, a server's psqlrc changes what psql prints. Patroni's programs have their own command lines."""
+    programs = (path for path in SOURCE.glob("onhost/**/*.py") if path.parent.name != "patroni")
+    assert files_with(r'["/]psql", "', programs) == set()
+    scripts = (path for path in SOURCE.rglob("*") if path.suffix in (".sh", ".j2"))
+    assert files_with(r"(?m)^[^#\n]*\bpsql -(?!\w*X)", scripts) == set()

@@ -18,14 +18,13 @@ ROWS = TABLE["acts"]
 LISTED = [unit for row in ROWS for unit in row["units"]] + list(TABLE["passive"])
 KINDS = ("service", "timer", "socket")
 TEMPLATES = [path for kind in KINDS for path in SOURCE.glob(f"components/*/files/**/colonnade-*.{kind}.j2")]
-# Each file that starts a timer of its own, and that timer.
+# Each file that starts a timer of its own, and those timers.
 TIMERS = {
     "onhost/steps/access_lease.py": access_lease.TIMER,
     "onhost/steps/candidates.py": f"{candidates.LEASE_PREFIX}web",
     "onhost/steps/drains.py": "colonnade-back-0123456789ab",
     "onhost/steps/fault_undo.py": "colonnade-undo-1",
-    "onhost/programs/pgbackrest/beside.py": "colonnade-beside-end",
-    "onhost/programs/pgbackrest/rehearsal.py": "colonnade-rehearsal-end",
+    "onhost/programs/pgbackrest/sandbox.py": "colonnade-beside-end colonnade-rehearsal-end",
 }
 
 
@@ -41,7 +40,7 @@ def designed_units():
 
 
 def all_units():
-    return {stem(path.name) for path in TEMPLATES} | designed_units() | set(TIMERS.values())
+    return {stem(path.name) for path in TEMPLATES} | designed_units() | set(" ".join(TIMERS.values()).split())
 
 
 def is_listed(unit):
@@ -62,7 +61,7 @@ def test_each_unit_has_a_row():
 
 def test_each_timer_that_a_program_starts_is_known():
     programs = [*SOURCE.glob("onhost/steps/*.py"), *SOURCE.glob("onhost/programs/*/*.py")]
-    with_timers = [path for path in programs if re.search(r"start_timer\(|--on-active", path.read_text())]
+    with_timers = [path for path in programs if re.search(r"start_timer\(", path.read_text())]
     assert {str(path.relative_to(SOURCE)) for path in with_timers} == TIMERS.keys()
 
 

@@ -36,7 +36,8 @@ class Systemd:
         if self.refuses:
             return subprocess.CompletedProcess(command, 1, "Failed to start transient timer unit")
         options = dict(word.split("=", 1) for word in command if word.startswith("--") and "=" in word)
-        service = options["--unit"]
+        assert "--on-calendar" in options, "a reload of systemd would begin the timer anew"
+        service = options["--unit"] + ".service"
         assert service not in self.scripts, "a unit of that name is loaded"
         self.scripts[service] = command[command.index("/bin/sh") :]
         self.timers[service] = options["--on-active"]

@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from colonnade.onhost.lib import transient_units
 from colonnade.onhost.steps import fault
 from colonnade.onhost.steps import fault_undo as undoing
 from tests.onhost.systemd import Systemd
@@ -58,6 +59,7 @@ def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
     for module in (fault, undoing):
         monkeypatch.setattr(module, "FOLDER", str(tmp_path / "faults"))
     monkeypatch.setattr(undoing, "run", host.systemd.run)
+    monkeypatch.setattr(transient_units, "run", host.systemd.run)
     return host
 
 
@@ -71,7 +73,7 @@ def test_the_undoing_is_armed_when_the_fault_is_made(host: Host) -> None:
     assert answer["made"]
     assert before < answer["at"] < answer["now"]
     assert host.broken.exists()
-    assert host.systemd.timers == {SERVICE: "9.500s"}
+    assert host.systemd.timers == {SERVICE: "9.5s"}
 
 
 def test_what_cannot_be_made_here_is_not_and_says_why(host: Host) -> None:

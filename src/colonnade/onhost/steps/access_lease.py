@@ -14,9 +14,9 @@ from colonnade.onhost.lib.answers import Document, Failed
 from colonnade.onhost.lib.commands import require, run
 from colonnade.onhost.lib.files import LOCK, exclusive, flush, remove, write_atomically
 from colonnade.onhost.lib.hashes import describe
-from colonnade.onhost.lib.lease_timers import start_timer
 from colonnade.onhost.lib.manifest import STATE, UNCONFIRMED, load_manifest, save_manifest
 from colonnade.onhost.lib.own_program import own_program
+from colonnade.onhost.lib.transient_units import start_timer
 from colonnade.onhost.steps.plan_steps import UNIT_FILES, NewFile
 from colonnade.onhost.steps.replace_files import read_file, replace_files
 from colonnade.onhost.steps.units import SSHD, reload_verb

@@ -14,6 +14,7 @@ from collections.abc import Iterator, Sequence
 from typing import IO, NamedTuple, cast
 
 from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.transient_units import unit_command
 
 # The start of more processes costs as much as to compile about so many modules.
 MANY = 100
@@ -107,7 +108,7 @@ def modules(folder: str) -> Iterator[str]:
 def confined(user: str) -> list[str]:
     """Returns the words that run a program as the user, with no right but to read."""
     properties = (f"--property={line}" for line in (f"User={user}", *SANDBOX))
-    return ["systemd-run", "--quiet", "--pipe", "--wait", "--collect", "--expand-environment=no", *properties]
+    return unit_command("--pipe", "--wait", "--expand-environment=no", *properties)
 
 
 def _compile_with(interpreter: Interpreter, lacking: Sequence[tuple[str, str]]) -> None:

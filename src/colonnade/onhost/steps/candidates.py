@@ -13,8 +13,8 @@ from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import remove, rename, write_atomically
 from colonnade.onhost.lib.generation_phases import Phase
-from colonnade.onhost.lib.lease_timers import start_timer
 from colonnade.onhost.lib.own_program import own_program
+from colonnade.onhost.lib.transient_units import start_timer
 from colonnade.onhost.steps.release_state import discard, root_of, text
 
 LEASES = "/var/lib/colonnade-leases"

@@ -17,6 +17,7 @@ from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.opened_files import OpenedFiles
+from colonnade.onhost.lib.transient_units import unit_command
 from colonnade.onhost.lib.unit_names import collection_unit
 from colonnade.onhost.steps.app_units import is_at_work
 from colonnade.onhost.steps.layers import is_inside
@@ -109,7 +110,7 @@ def begin(name: str, folder: str, source: str, unit: CollectUnit, limit: int) ->
         f"ExecStartPost=+/usr/bin/touch {folder}/done",
     ]
     run(["systemctl", "reset-failed", name])
-    words = ["systemd-run", "--quiet", "--no-block", "--service-type=oneshot", f"--unit={name}"]
+    words = unit_command("--no-block", "--service-type=oneshot", f"--unit={name}", collect=False)
     done = run([*words, "--expand-environment=no", *property_flags(properties), "/bin/sh", "-c", unit["command"]])
     if done.returncode:
         raise Failed("collect could not be started", done.stdout)

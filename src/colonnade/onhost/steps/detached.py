@@ -15,6 +15,7 @@ from typing import Literal, TypedDict
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.transient_units import unit_command
 from colonnade.onhost.lib.unit_names import detached_unit
 from colonnade.onhost.steps.app_units import ask_to_stop, at_work
 from colonnade.onhost.steps.release_state import loaded, text
@@ -80,7 +81,7 @@ def start_detached(name: str, start: Start, command: Sequence[str], properties: 
         # A restart of the unit would run the command a second time.
         f"ConditionPathExists=!{folder}/end",
     )
-    words = ["systemd-run", "--quiet", "--collect", "--service-type=exec", f"--unit={name}", "--expand-environment=no"]
+    words = unit_command("--service-type=exec", f"--unit={name}", "--expand-environment=no")
     flags = [f"--description={start['command']}", *property_flags((*properties, *end_properties))]
     done = run([*words, *flags, "--", *command])
     if done.returncode and not os.path.exists(f"{folder}/end"):

@@ -8,7 +8,7 @@ import re
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.files import exclusive, text_or_empty, write_atomically
 from colonnade.onhost.lib.haproxy import ask_haproxy
-from colonnade.onhost.lib.lease_timers import start_timer, timer_command
+from colonnade.onhost.lib.transient_units import start_timer, timer_command
 
 LOCK_SECONDS = 120
 # Such a server gets no traffic: it is new in the design, or was removed.

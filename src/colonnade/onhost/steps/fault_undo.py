@@ -13,6 +13,7 @@ from typing import TypedDict
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run, shell
 from colonnade.onhost.lib.files import remove, write_atomically
+from colonnade.onhost.lib.transient_units import start_timer
 
 FOLDER = "/run/colonnade.faults"
 SECONDS = 60
@@ -40,13 +41,13 @@ def arm(identity: str, undo: str, within: float) -> None:
     disarm(identity)
     script = path(identity, "undo")
     write_atomically(script, f"{undo}\n", 0o600)
-    when = [f"--on-active={within:.3f}s", "--timer-property=AccuracySec=10ms"]
     properties = [f"--property={value}" for value in (*KEEPS_TRYING, f"TimeoutStartSec={SECONDS}")]
-    name = "--unit=" + unit(identity, "service")
-    done = run(["systemd-run", "--quiet", name, *when, *properties, "/bin/sh", script])
-    if done.returncode:
+    name = unit(identity, "service").removesuffix(".service")
+    try:
+        start_timer(name, round(within, 3), "--timer-property=AccuracySec=10ms", *properties, "/bin/sh", script)
+    except Failed as failed:
         disarm(identity)
-        raise Failed(f"its revert timer could not be started: {done.stdout.strip()}")
+        raise Failed(f"its revert timer could not be started: {failed.problem}") from None
 
 
 def run_undo(identity: str, command: str) -> Undone:

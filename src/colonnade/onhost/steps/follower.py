@@ -6,6 +6,7 @@ import os
 import subprocess
 from typing import TypedDict
 
+from colonnade.onhost.lib import postgres
 from colonnade.onhost.lib.standby_paths import FOLLOWER_SOCKETS
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.lib.wal import parse_history, parse_position, timeline_of
@@ -89,7 +90,7 @@ def _later_history(data: str, timeline: int) -> str:
 def psql(programs: str, sockets: str, connection: str, *statements: str) -> list[list[str]]:
     """Returns the rows of the statements that have succeeded. `programs` is PostgreSQL's folder of them."""
     commands = (f"--command={statement}" for statement in statements)
-    words = [*AS_POSTGRES, f"{programs}/psql", "-AtqX", "-h", sockets, "-d", connection, *commands]
+    words = [*AS_POSTGRES, *postgres.psql(*commands, sockets=sockets, database=connection, program=f"{programs}/psql")]
     try:
         done = subprocess.run(words, capture_output=True, text=True, timeout=SECONDS, cwd="/")
     except subprocess.TimeoutExpired:

@@ -18,6 +18,7 @@ from colonnade.onhost.lib.answers import Document, Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import flush, remove
 from colonnade.onhost.lib.systemd import shown_by_systemd
+from colonnade.onhost.lib.transient_units import unit_command
 from colonnade.onhost.lib.unit_names import migration_unit
 from colonnade.onhost.steps.app_settings import choose_settings, index_of, is_older, pinned
 from colonnade.onhost.steps.app_units import is_at_work
@@ -133,11 +134,11 @@ def begin(name: str, folder: str, unit: MigrateUnit, limit: int) -> None:
         # By the unit itself: the caller may have gone when it ends.
         f"ExecStartPost=+/usr/bin/touch {folder}/migrated",
     ]
-    words = ["systemd-run", "--quiet", "--no-block", "--service-type=oneshot", f"--unit={name}"]
+    words = unit_command("--no-block", "--service-type=oneshot", f"--unit={name}", collect=False)
     done = run([*words, "--expand-environment=no", *property_flags(properties), *unit["command"]])
     if done.returncode:
         raise Failed("the migration could not be started", done.stdout)
-    run(["systemd-run", "--quiet", "--collect", "--expand-environment=no", "/bin/sh", "-c", SHORTEN, "sh", name, log])
+    run(unit_command("--expand-environment=no", "/bin/sh", "-c", SHORTEN, "sh", name, log))
 
 
 def reports(unit: MigrateUnit) -> list[Document]:

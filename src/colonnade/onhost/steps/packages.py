@@ -15,11 +15,12 @@ from colonnade.onhost.lib.answers import Failed, reply
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.slices import BACKGROUND
+from colonnade.onhost.lib.transient_units import unit_command
 
 POLICY = "/usr/sbin/policy-rc.d"
 MARK = "# colonnade: daemons start when they are configured, not when they are unpacked"
 APT = ("apt-get", "-qq", "-o", "DPkg::Lock::Timeout=120")
-IN_BACKGROUND = ("systemd-run", "--quiet", "--collect", "--scope", f"--slice={BACKGROUND}", "ionice", "-c", "3")
+IN_BACKGROUND = unit_command("--scope", f"--slice={BACKGROUND}", "ionice", "-c", "3")
 KEEP = ("-o", "Dpkg::Options::=--force-confold", "-y")
 # Its messages are read here, so they are English.
 SILENT = {

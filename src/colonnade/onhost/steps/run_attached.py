@@ -11,6 +11,8 @@ import subprocess
 import sys
 from collections.abc import Iterable
 
+from colonnade.onhost.lib.transient_units import unit_command
+
 STANDARD_OUTPUT = 1
 # Milliseconds between looks; a command that is done is noticed as late as this.
 PAUSE = 20
@@ -23,7 +25,7 @@ def attached_words(
     # Variables come from files that systemd reads: nothing secret is in a command line.
     flags = [f"--property={line}" for line in properties]
     streams = "--pty" if terminal else "--pipe"
-    start = ["systemd-run", "--quiet", "--wait", "--collect", streams, f"--unit={unit}", "--expand-environment=no"]
+    start = unit_command("--wait", streams, f"--unit={unit}", "--expand-environment=no")
     return [*start, *options, *flags, "--", *command]
 
 

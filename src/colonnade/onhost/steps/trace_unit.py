@@ -15,6 +15,7 @@ from typing import TypedDict
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.transient_units import unit_command
 from colonnade.onhost.steps.waiting import operator_is_gone
 
 HOLD = 'echo $$; read -r _; exec "$@" </dev/null'
@@ -72,7 +73,7 @@ def run_traced(unit: TracedUnit, options: Sequence[str]) -> Iterator[Event]:
     write_variables(unit["variables_path"], unit["variables"])
     # A socket, as the journal's is: a program cannot open either as /dev/stdout.
     reading_end, writing_end = socket.socketpair()
-    words = ["systemd-run", "--quiet", "--wait", "--collect", "--pipe", "--expand-environment=no"]
+    words = unit_command("--wait", "--pipe", "--expand-environment=no")
     flags = [f"--unit={unit['name']}", *(f"--property={value}" for value in unit["properties"])]
     held = [*unit["shell"], "-c", HOLD, "sh", *unit["command"]]
     reading, writing = os.pipe()

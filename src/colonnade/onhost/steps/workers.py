@@ -16,6 +16,7 @@ from subprocess import TimeoutExpired
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.transient_units import unit_command
 from colonnade.onhost.lib.unit_names import SUFFIXES, AppUnit, ending_unit, instance_name, is_worker, slot_of
 from colonnade.onhost.steps.app_settings import index_of
 from colonnade.onhost.steps.app_units import Generation, at_work, remove_ended, write_unit, written_units
@@ -112,7 +113,7 @@ def end_workers(app: str, slot: int, end: Sequence[str]) -> None:
     for name in names:
         write_atomically(f"{root_of(app)}/workers/{name}.retired", b"")
     run(["systemctl", "stop", unit])
-    done = run(["systemd-run", "--quiet", "--collect", f"--unit={unit}", *end, *names])
+    done = run(unit_command(f"--unit={unit}", *end, *names))
     if done.returncode:
         raise Failed("the old workers could not be ended", done.stdout)
 

@@ -17,6 +17,7 @@ from typing import NamedTuple
 
 from colonnade.onhost.lib.own_files import read_sql
 from colonnade.onhost.lib.systemd import notify
+from colonnade.onhost.lib.transient_units import unit_command
 from colonnade.onhost.programs.app.job_runs import run_transaction
 from colonnade.onhost.programs.app.kill_timer import KillTimer, now
 from colonnade.onhost.programs.app.state_folder import state_options
@@ -141,9 +142,7 @@ def run(unit: str, arguments: tuple[str, ...]) -> int:
     signal.signal(signal.SIGTERM, lambda number, frame: signals.append(number))
     # If this program is killed while its request is on the way, the unit must not start after its ExecStopPost.
     options = (f"--unit={unit}", f"--property=ConditionPathExists=/proc/{os.getpid()}", "--expand-environment=no")
-    program = subprocess.Popen(
-        ["systemd-run", "--quiet", "--wait", "--collect", *options, *with_sizes_in_bytes(arguments)]
-    )
+    program = subprocess.Popen(unit_command("--wait", *options, *with_sizes_in_bytes(arguments)))
     while program.poll() is None:
         if signals:
             stop(unit)

@@ -14,6 +14,7 @@ from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.haproxy import ask_haproxy
 from colonnade.onhost.lib.metrics import Sample, path_of, write_metrics
 from colonnade.onhost.lib.systemd import shown_by_systemd, warn
+from colonnade.onhost.lib.transient_units import unit_command
 from colonnade.onhost.lib.unit_names import AppUnit, first_name, parse_unit, supervised_unit
 from colonnade.onhost.programs.app.primary_changes import Primary, Restarts, last_cut
 from colonnade.onhost.steps.app_settings import ProcessIndex, index_of, pinned
@@ -197,7 +198,7 @@ def start_check(instance: Instance, words: list[str]) -> subprocess.Popen[bytes]
         f"--setenv=COLONNADE_PID={instance.pid}",
         f"--setenv=COLONNADE_TMP=/proc/{instance.pid}/root/tmp",
     )
-    command = ["systemd-run", "--quiet", "--wait", "--collect", "--expand-environment=no", *options, *words]
+    command = unit_command("--wait", "--expand-environment=no", *options, *words)
     return subprocess.Popen(command, stdin=subprocess.DEVNULL)
 
 
@@ -205,4 +206,4 @@ def replace(app: str, units: list[str], reason: str) -> None:
     """Restarts the units through systemd and replace-process, which writes unit files. This program may not."""
     for unit in units:
         warn(f"restarting {unit}: {reason}")
-    subprocess.run(["systemd-run", "--quiet", "--collect", "--no-block", REPLACE_PROCESS, app, *units], check=False)
+    subprocess.run(unit_command("--no-block", REPLACE_PROCESS, app, *units), check=False)

@@ -11,6 +11,7 @@ from typing import TypedDict
 
 from colonnade.onhost.lib.commands import output_of
 from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.postgres import psql
 
 # The last line of roles.sql sets this comment to a fingerprint of the file.
 COMMENT = "SELECT shobj_description(oid, 'pg_database') FROM pg_database WHERE datname = 'postgres'"
@@ -23,22 +24,22 @@ class Settings(TypedDict):
 
 def main(again: str = "") -> int:
     settings: Settings = read_settings()
-    psql = ("runuser", "-u", "postgres", "--", "psql", "-qAtX", "-h", settings["sockets"])
+    command = ("runuser", "-u", "postgres", "--", *psql(sockets=settings["sockets"]))
     with open(settings["roles"], "rb") as file:
         roles = file.read()
     for _ in range(120):
-        in_recovery = answer(psql, "SELECT pg_is_in_recovery()")
-        is_done = roles.endswith(f"COMMENT ON DATABASE postgres IS '{answer(psql, COMMENT)}';\n".encode())
+        in_recovery = answer(command, "SELECT pg_is_in_recovery()")
+        is_done = roles.endswith(f"COMMENT ON DATABASE postgres IS '{answer(command, COMMENT)}';\n".encode())
         if in_recovery == "f" and (again == "again" or not is_done):
-            return subprocess.run([*psql, "-f", "-"], input=roles).returncode
+            return subprocess.run([*command, "-f", "-"], input=roles).returncode
         if in_recovery and is_done:
             return 0
         time.sleep(0.5)
     sys.exit(f"no primary has run {settings['roles']} within a minute")
 
 
-def answer(psql: tuple[str, ...], query: str) -> str:
+def answer(command: tuple[str, ...], query: str) -> str:
     """Returns the result of a query, or nothing while PostgreSQL does not answer."""
     with suppress(subprocess.SubprocessError):
-        return output_of(*psql, "-c", query).strip()
+        return output_of(*command, "-c", query).strip()
     return ""

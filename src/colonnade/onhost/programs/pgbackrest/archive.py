@@ -11,6 +11,7 @@ import time
 
 from colonnade.onhost.lib.files import remove
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
+from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.repository import run_pgbackrest
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.programs.pgbackrest.commands import log, output
@@ -23,12 +24,12 @@ COMMIT = "SET synchronous_commit = local; SELECT pg_logical_emit_message(true, '
 
 def main() -> None:
     settings: Settings = read_settings(beside_launcher(FILE))
-    psql = (*AS_POSTGRES, "psql", "-h", settings["sockets"], "-d", "postgres", "-AtqF", " ", "-c")
-    log(output(*psql, END))
-    output(*psql, COMMIT)
-    last = output(*psql, "SELECT pg_walfile_name(pg_switch_wal())")
+    ask = (*AS_POSTGRES, *psql("-F", " ", "-c", sockets=settings["sockets"]))
+    log(output(*ask, END))
+    output(*ask, COMMIT)
+    last = output(*ask, "SELECT pg_walfile_name(pg_switch_wal())")
     for _ in range(300):
-        if output(*psql, "SELECT last_archived_wal FROM pg_stat_archiver", check=False) >= last:
+        if output(*ask, "SELECT last_archived_wal FROM pg_stat_archiver", check=False) >= last:
             require_in_archive(settings, last)
             return
         time.sleep(0.2)

@@ -7,8 +7,7 @@ from __future__ import annotations
 
 import sys
 
-from colonnade.onhost.lib.own_files import launcher
-from colonnade.onhost.programs.pgbackrest.commands import call, log
+from colonnade.onhost.programs.pgbackrest.commands import log
 from colonnade.onhost.programs.pgbackrest.replay import begin_program
 from colonnade.onhost.programs.pgbackrest.sandbox import Copy
 
@@ -33,7 +32,7 @@ def main(*words: str) -> None:
                 moment = copy.ask(MOMENT.format(checkpoint=checkpoint))
                 copy.make_room_for_dump(**READ_ONLY)
                 # Nobody needs it for longer, and it takes room.
-                call("systemd-run", "--quiet", f"--unit={copy.unit}-end", "--on-active=1d", launcher(), "stop")
+                copy.remove_after(days=1)
                 log(moment)
         case ["stop"]:
             copy.remove()

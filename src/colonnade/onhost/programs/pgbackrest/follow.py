@@ -18,6 +18,7 @@ import time
 from contextlib import suppress
 
 from colonnade.onhost.lib.files import flush, remove, rename, write_atomically
+from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.standby_paths import (
     DISPENSABLE,
     EXPORTS,
@@ -53,7 +54,7 @@ def main(*words: str) -> None:
         case ["run"]:
             become_follower(data)
         case ["checkpoint"]:
-            call(*AS_POSTGRES, "psql", "-qX", "-h", FOLLOWER_SOCKETS, "-c", "CHECKPOINT")
+            call(*AS_POSTGRES, *psql("-c", "CHECKPOINT", sockets=FOLLOWER_SOCKETS))
         case ["promote", timeline]:
             promote(data, int(timeline))
         case ["replica"]:
@@ -152,7 +153,7 @@ def export_databases(data: OwnData) -> None:
     with data.started(signal.SIGINT, autovacuum="off", **limits) as postmaster:
         if not data.await_replay(postmaster.pid, lambda: succeeds(f"{data.bin}/pg_isready", "-q", "-h", data.folder)):
             sys.exit("the former database does not start, so it cannot be exported")
-        for database in output(*AS_POSTGRES, "psql", "-AtqX", "-h", data.folder, "-c", DATABASES).splitlines():
+        for database in output(*AS_POSTGRES, *psql("-c", DATABASES, sockets=data.folder)).splitlines():
             log(f"progress: exports {database}")
             dump = f"--file={folder}.part/{database}.dump"
             call(*AS_POSTGRES, "pg_dump", "-h", data.folder, "--format=custom", dump, database)

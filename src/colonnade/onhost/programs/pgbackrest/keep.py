@@ -16,6 +16,7 @@ import sys
 
 from colonnade.onhost.lib.answers import Document
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
+from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.programs.pgbackrest.commands import call_pgbackrest, output, pgbackrest_output, put_file
 from colonnade.onhost.programs.pgbackrest.keeper import UNREADABLE
@@ -38,7 +39,7 @@ def main(*words: str) -> None:
             call_pgbackrest(*AS_POSTGRES, "pgbackrest", f"--config={partner}", f"repo-{verb}", path)
         case ["ls"]:
             # After the loss of all servers, the release that was live then stays until its database is back.
-            identifier = output(*AS_POSTGRES, "psql", "-h", settings["sockets"], "-d", "postgres", "-Atqc", IDENTIFIER)
+            identifier = output(*AS_POSTGRES, *psql("-c", IDENTIFIER, sockets=settings["sockets"]))
             info = pgbackrest_output(*pgbackrest, f"--stanza={settings['stanza']}", "--output=json", "info")
             if problem := problem_of_bucket(json.loads(info, strict=False)[0], int(identifier)):
                 sys.exit(problem)

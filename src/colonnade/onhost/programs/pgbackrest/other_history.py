@@ -9,6 +9,7 @@ import subprocess
 from contextlib import suppress
 
 from colonnade.onhost.lib.commands import output_of
+from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.wal_archive import WalArchive, folder_of, is_segment
 from colonnade.onhost.programs.pgbackrest.keeper import Contents
 
@@ -24,7 +25,7 @@ def has_other_history(data: str, contents: Contents) -> bool:
         # The name of a history file comes just before the segments of its timeline.
         last = max([*archive.histories, *archive.segments(archive.last_folders())], default="")
         # After the archive, because the primary writes on meanwhile.
-        identifier, current = output_of("psql", "-AtqX", "-F", " ", "-d", "postgres", "-c", POSITION).split()
+        identifier, current = output_of(*psql("-F", " ", "-c", POSITION)).split()
         if int(identifier) != contents.identifiers[-1]:
             return int(identifier) in contents.identifiers
         return last >= current or _waits_with_other_content(data, archive)

@@ -8,8 +8,6 @@ from __future__ import annotations
 import os
 import sys
 
-from colonnade.onhost.lib.own_files import launcher
-from colonnade.onhost.programs.pgbackrest.commands import call
 from colonnade.onhost.programs.pgbackrest.replay import begin_program
 from colonnade.onhost.programs.pgbackrest.sandbox import Copy
 
@@ -33,6 +31,6 @@ def start(copy: Copy, address: str) -> None:
     with copy.removed_after_failure():
         copy.remove()
         # In case the operator's command does not get to its end.
-        call("systemd-run", "--quiet", "--collect", f"--unit={copy.unit}-end", "--on-active=2d", launcher(), "stop")
+        copy.remove_after(days=2)
         logins = {"hba_file": f"{data}/pg_hba.conf", "ident_file": f"{data}/pg_ident.conf"}
         copy.restore_newest(listen_addresses=address, port=port, ssl="on", autovacuum="off", **logins)

@@ -12,10 +12,13 @@ from contextlib import contextmanager
 from subprocess import DEVNULL
 from typing import Any
 
+from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.copy_size import room_for_copy
 from colonnade.onhost.lib.files import exclusive
-from colonnade.onhost.lib.own_files import beside_launcher
+from colonnade.onhost.lib.own_files import beside_launcher, launcher
+from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.slices import IN_BACKGROUND
+from colonnade.onhost.lib.transient_units import start_timer, unit_command
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.programs.pgbackrest.commands import INTERRUPTED, call, output
 from colonnade.onhost.programs.pgbackrest.replay import LIMITS, Replay, server_options
@@ -58,8 +61,9 @@ class Copy(Replay):
         """The parameters of LIMITS with which PostgreSQL runs."""
 
     def ask(self, question: str, **options: Any) -> str:
-        psql = ("env", "PGCONNECT_TIMEOUT=10", "psql", "-X", "-h", self.socket, "-d", "postgres")
-        return output(*AS_POSTGRES, *psql, "-Atqc", question, **options)
+        return output(
+            *AS_POSTGRES, "env", "PGCONNECT_TIMEOUT=10", *psql("-c", question, sockets=self.socket), **options
+        )
 
     def state(self) -> str:
         return self.ask(STATE, check=False, stderr=DEVNULL)
@@ -89,6 +93,13 @@ class Copy(Replay):
         call("systemctl", "kill", "--signal=KILL", self.unit, check=False, stderr=DEVNULL)
         call("systemctl", "stop", self.unit, f"{self.unit}-wal", f"{self.unit}-end.timer", check=False, stderr=DEVNULL)
         call("rm", "-rf", self.folder, self.spool)
+
+    def remove_after(self, days: int) -> None:
+        """Starts the timer that runs this program's `stop`."""
+        try:
+            start_timer(f"{self.unit}-end", days * 86400, launcher(), "stop")
+        except Failed as failed:
+            sys.exit(failed.problem)
 
     def restore(self, *options: str) -> None:
         """Restores a backup's files. The options are pgBackRest's, and say to which moment."""
@@ -149,9 +160,9 @@ class Copy(Replay):
 
     def _in_unit(self, name: str, *properties: str) -> list[str]:
         """Returns the first words of a command that runs in a unit of its own, as postgres."""
-        options = ("--quiet", "--collect", "--service-type=exec", "--uid=postgres", "--gid=postgres")
+        options = ("--service-type=exec", "--uid=postgres", "--gid=postgres")
         lines = (f"--property={line}" for line in (*IN_BACKGROUND, *properties))
-        return ["systemd-run", *options, f"--unit={name}", *lines]
+        return unit_command(*options, f"--unit={name}", *lines)
 
     def _start(self, *more_options: str) -> int:
         """Starts the copy's PostgreSQL, and returns its process ID, or 0 if it has ended at once."""

@@ -11,6 +11,7 @@ import time
 
 from colonnade.onhost.lib.metrics import Sample, write_metrics
 from colonnade.onhost.lib.own_files import read_sql
+from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.programs.pgbackrest.commands import INTERRUPTED, call, call_with_progress, log
 from colonnade.onhost.programs.pgbackrest.replay import begin_program
@@ -54,7 +55,7 @@ def check(copy: Copy) -> None:
     amcheck = (f"{copy.bin}/pg_amcheck", "--progress", "-h", copy.socket, "--all", "--install-missing", "--jobs=1")
     call_with_progress("checks tables and indexes", *AS_POSTGRES, *amcheck)
     for database in copy.ask(UPLOADS).splitlines() if copy.settings["has_uploads"] else ():
-        call(*AS_POSTGRES, "psql", "-h", copy.socket, "-d", database, "-qX", "-vON_ERROR_STOP=1", input=VERIFY_UPLOADS)
+        call(*AS_POSTGRES, *psql("-vON_ERROR_STOP=1", sockets=copy.socket, database=database), input=VERIFY_UPLOADS)
     call("systemctl", "stop", copy.unit)
     call_with_progress("checks pages", *AS_POSTGRES, f"{copy.bin}/pg_checksums", "--progress", "-c", "-D", copy.folder)
 

@@ -16,6 +16,7 @@ from typing import Any
 
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.own_files import read_sql
+from colonnade.onhost.lib.postgres import psql
 
 INTERVAL, HOUR, WEEK = 60, 3600, 7 * 86400
 MOST = 100
@@ -60,7 +61,7 @@ def report(folder: str, since: str) -> None:
 
 
 def read_counters(*, with_texts: bool) -> Counters:
-    command = ["psql", "-AtqX", "-d", "postgres", "-v", "ON_ERROR_STOP=1", "-v", f"with_texts={with_texts}"]
+    command = psql("-v", "ON_ERROR_STOP=1", "-v", f"with_texts={with_texts}")
     done = subprocess.run(command, input=COUNTERS.encode(), stdout=subprocess.PIPE)
     if done.returncode:
         sys.exit(done.returncode)

@@ -4,7 +4,7 @@ from subprocess import CompletedProcess
 
 import pytest
 
-from colonnade.onhost.lib import lease_timers
+from colonnade.onhost.lib import transient_units
 from colonnade.onhost.steps import candidates, drains
 
 
@@ -18,7 +18,7 @@ def test_a_timer_waits_for_its_name_and_outlasts_a_reload(holder, tmp_path, monk
         is_taken = len(starts) == 1
         return CompletedProcess(command, int(is_taken), "Unit was already loaded" if is_taken else "")
 
-    monkeypatch.setattr(lease_timers, "run", systemd)
+    monkeypatch.setattr(transient_units, "run", systemd)
     monkeypatch.setattr(candidates, "run", systemd)
     if holder == "drain":
         drains.arm_lease(str(tmp_path / "lease"), "60", "undrain", "true")
