@@ -263,7 +263,7 @@ AREAS = {
         Cost(5, 1.2),
         _in("lab/generations", "interruptions"),
         "onhost/steps/candidates onhost/lib/own_program onhost/steps/unfinished observe/unfinished_changes "
-        "operations/deploy/leases onhost/lib/lease_timers",
+        "operations/deploy/leases onhost/lib/transient_units",
     ),
     "interruptions-model": Area(
         Cost(12, 2.0),
