@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import ast
+import getpass
+import grp
 import io
+import os
 import re
 import subprocess
 import sys
@@ -16,6 +19,8 @@ from colonnade.components.shared import programs
 from colonnade.model.plan import PREPARE, RETIRE
 from colonnade.model.resources import ARCHIVES
 from colonnade.model.sources import ROOT, source_files
+from colonnade.onhost.lib.archives import COMPILED
+from colonnade.onhost.steps.apply import remove_files, write_files
 from tests.apply.world import applied, read
 from tests.sites import design_of, designed, example
 
@@ -40,6 +45,26 @@ def test_a_program_loads_from_its_archive_and_outlives_it(program, tmp_path):
             functions = (node for node in ast.walk(ast.parse(files.read(name))) if isinstance(node, ast.FunctionDef))
             late = re.search(r"from colonnade\b|\bread_sql\(__name__", "".join(map(ast.unparse, functions)))
             assert not late, f"{name} needs its archive after the start"
+
+
+def test_an_applied_program_starts_without_compiling_and_its_copy_goes_with_it(tmp_path, monkeypatch):
+    monkeypatch.setattr("colonnade.onhost.steps.apply.run", lambda command: None)
+    archive, launcher = programs.python_program("/launcher", "patroni.heal")
+    path, manifest = str(tmp_path / "code.zip"), {"files": {}, "programs": {}}
+    owner = {"owner": getpass.getuser(), "group": grp.getgrgid(os.getgid()).gr_name, "mode": "644"}
+    file = {"path": path, "content": archive.content, "base64": True, "check": None, **owner}
+    watch = "import sys; sys.addaudithook(lambda event, words: event == 'compile' and print(words[1]))\n"
+    text = watch + launcher.content.replace(archive.path, path).rpartition("sys.exit(")[0]
+
+    def start():
+        return subprocess.check_output([sys.executable, "-I", "-c", text], text=True)
+
+    write_files({"op": "files", "component": "base", "files": [file]}, manifest)
+    assert "code.zip" not in start()
+    (tmp_path / f"code.zip{COMPILED}").write_bytes(b"")
+    assert "code.zip/colonnade/onhost/programs/patroni/heal.py" in start()
+    remove_files({"op": "remove", "paths": [path]}, manifest)
+    assert list(tmp_path.iterdir()) == []
 
 
 def test_a_release_that_changes_one_program_restarts_that_daemon_alone(monkeypatch):

@@ -53,7 +53,7 @@ print(json.dumps(met))
 # Looks at the queues twice, 500 s apart by its own clock. The commands of its input run in between.
 LOOKS = f"""
 import json, re, sys
-sys.path.insert(0, re.search('insert.0, "(.*)"', open("{GUARD}").read())[1])
+sys.path.insert(0, re.search(', "(.*zip)"', open("{GUARD}").read())[1])
 from colonnade.onhost.programs.valkey import queues
 with queues.connect("web", json.load(open("{GUARD}.json"))) as valkey:
     databases = queues.look(valkey, dict(), 0)

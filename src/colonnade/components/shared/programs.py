@@ -20,7 +20,7 @@ from functools import cache
 from colonnade.components.shared.managed import MANAGED
 from colonnade.model.resources import ARCHIVES, Archive, File, Resource, Unit
 from colonnade.model.sources import ROOT, source_files, source_text
-from colonnade.onhost.lib.archives import pack
+from colonnade.onhost.lib.archives import COMPILED, pack
 
 PACKAGE = "colonnade.onhost.programs"
 IMPORTED_PACKAGE = re.compile(r"^ *(?:import (\w+)|from (\w+)[\w.]* import )", re.MULTILINE)
@@ -28,7 +28,7 @@ LAUNCHER = """#!/usr/bin/python3 {options}
 # {managed}
 import sys
 
-{on_exception}sys.path.insert(0, "{archive}")
+{on_exception}sys.path[:0] = "{archive}{compiled}", "{archive}"
 from {module} import main
 
 sys.exit(main({arguments}))
@@ -67,7 +67,13 @@ def launched(path: str, module: str, files: Mapping[str, str], crash_status: int
     arguments = "" if "\ndef main()" in source_text(module) else "*sys.argv[1:]"
     hook = "" if crash_status == 1 else ON_EXCEPTION.format(status=crash_status)
     text = LAUNCHER.format(
-        options=options, managed=MANAGED, on_exception=hook, archive=archive.path, module=module, arguments=arguments
+        options=options,
+        managed=MANAGED,
+        on_exception=hook,
+        archive=archive.path,
+        compiled=COMPILED,
+        module=module,
+        arguments=arguments,
     )
     return archive, File(path, text, mode=0o755)
 

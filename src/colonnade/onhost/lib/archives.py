@@ -5,6 +5,8 @@ from __future__ import annotations
 import io
 from collections.abc import Mapping
 
+COMPILED = ".compiled"
+"""Ends the name of the copy of an archive that has bytecode too."""
 MAIN = """import subprocess, sys
 from colonnade.onhost.lib.answers import Failed
 from {module} import {step}
@@ -15,7 +17,7 @@ except (Failed, OSError, subprocess.CalledProcessError) as error:
 """
 
 
-def pack(files: Mapping[str, str]) -> bytes:
+def pack(files: Mapping[str, str | bytes]) -> bytes:
     """Returns the archive of these texts by their paths. Equal texts give equal bytes on every computer."""
     # Here, not above: it takes 10 ms, and each `plan` sends this module.
     from zipfile import ZipFile, ZipInfo

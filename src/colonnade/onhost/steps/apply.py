@@ -15,12 +15,14 @@ from contextlib import nullcontext
 from typing import assert_never
 
 from colonnade.onhost.lib.answers import Document, Failed
+from colonnade.onhost.lib.archives import COMPILED
 from colonnade.onhost.lib.commands import require, run
 from colonnade.onhost.lib.files import LOCK, exclusive, write_atomically
 from colonnade.onhost.lib.manifest import load_manifest, save_manifest
 from colonnade.onhost.steps import plan_steps as plan
 from colonnade.onhost.steps.access_lease import AccessLease, undone_unless_confirmed
 from colonnade.onhost.steps.app_packages import install_app_packages
+from colonnade.onhost.steps.compiled_programs import write_compiled_copies
 from colonnade.onhost.steps.packages import install_packages, lift_policy, require_reboot, upgrade_packages
 from colonnade.onhost.steps.pausing import stop_app
 from colonnade.onhost.steps.replace_files import check_file, discard, give, read_file, replace_files
@@ -191,13 +193,14 @@ def make_directory(step: plan.MakeDirectory, manifest: Document) -> None:
 def write_files(step: plan.WriteFiles, manifest: Document) -> None:
     """Replaces the step's files, and records them in the manifest."""
     replace_files(step["files"])
+    write_compiled_copies(file["path"] for file in step["files"] if file.get("base64"))
     for file in step["files"]:
         manifest["files"][file["path"]] = {"component": step["component"]}
 
 
 def remove_files(step: plan.RemoveFiles, manifest: Document) -> None:
     """Removes the files from the disk and the manifest, clears their services' failures, and reloads systemd."""
-    discard(step["paths"])
+    discard([path + COMPILED for path in step["paths"] if path.endswith(".zip")] + step["paths"])
     for path in step["paths"]:
         manifest["files"].pop(path, None)
         manifest["programs"].pop(path, None)
