@@ -1,4 +1,4 @@
-"""A secrets file that a newer colonnade wrote, and commands that do and do not change something."""
+"""A secrets file that a newer colonnade wrote is refused."""
 
 from __future__ import annotations
 
@@ -48,15 +48,6 @@ def colonnade(spec: Path, *words: str) -> tuple[int, str]:
     command = [sys.executable, "-c", "from colonnade.cli.main import main; main()", *words, "-f", str(spec)]
     done = subprocess.run(command, input="b\n", capture_output=True, text=True, timeout=60)
     return done.returncode, done.stderr
-
-
-def test_commands_that_change_nothing_warn_once(spec: Path) -> None:
-    change_secrets(spec, version=9, written_by="1.4", regions={})
-    facts = spec.parent / ".colonnade/production/facts.json"
-    facts.parent.mkdir(parents=True)
-    facts.write_text('{"version": 9, "written_by": "1.4", "servers": {}}')
-    status, error = colonnade(spec, "check")
-    assert (status, error.count("warning"), error.count("written by colonnade 1.4: upgrade")) == (0, 1, 1)
 
 
 def test_what_cannot_be_understood_is_no_traceback(spec: Path) -> None:

@@ -63,7 +63,7 @@ def spec(tmp_path, monkeypatch):
 def colonnade(spec, monkeypatch):
     """The command's entry point, without what it sets for a whole process."""
     monkeypatch.setattr(main, "_exit", sys.exit)
-    monkeypatch.setattr(main, "_connect_warnings", lambda _: None)
+    monkeypatch.setattr(main, "_connect_warnings", lambda: None)
     monkeypatch.setattr(main.gc, "set_threshold", lambda _: None)
 
     def run(line):

@@ -13,7 +13,7 @@ from colonnade.components import discover
 from colonnade.components.shared.postgres.connections import pooling_servers
 from colonnade.design.memory_budget import SMALL_WORKER, budget
 from colonnade.errors import UserError
-from colonnade.model.deploy_key import PROTOCOL, terms
+from colonnade.model.deploy_key import terms
 from colonnade.model.outline import make_outline
 from colonnade.model.probe import ProbeFacts, Reading, Status
 from colonnade.model.resources import File
@@ -146,7 +146,7 @@ def test_scale_takes_a_server_out_of_each_list_but_refuses_the_last(site_with):
 
 def test_a_deploy_key_refuses_a_checkout_without_the_applied_placement(site_with):
     site = site_with()
-    hello = {"protocol": PROTOCOL, "terms": terms(site, site.apps[0])}
+    hello = {"terms": terms(site, site.apps[0])}
     require_same_terms(site, site.apps[0], "a", hello)
     plain = replace(site, servers=tuple(replace(server, dedicated=False) for server in site.servers))
     app = replace(site.apps[0], processes=tuple(replace(p, servers=(), once=False) for p in site.apps[0].processes))

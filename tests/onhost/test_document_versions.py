@@ -11,7 +11,6 @@ from typing import Any
 import pytest
 
 from colonnade.errors import UserError
-from colonnade.model import document_versions
 from colonnade.model.actual import from_answer
 from colonnade.model.site import Role
 from colonnade.onhost.lib import manifest
@@ -58,16 +57,6 @@ def test_a_newer_manifest_is_refused(revise: Callable[[], Any]) -> None:
         revise()
     assert caught.value.where in designed("guestbook").servers
     assert caught.value.hint == f"install colonnade 1.4 or later; this is {VERSION}"
-
-
-def test_a_newer_manifest_is_read_by_commands_that_change_nothing(
-    revise: Callable[[], Any], monkeypatch: pytest.MonkeyPatch
-) -> None:
-    errors: list[UserError] = []
-    monkeypatch.setattr(document_versions, "on_newer", errors.append)
-    write({**OLD, "version": 9, "written_by": "1.4"})
-    assert revise() == {}
-    assert errors
 
 
 def test_new_fields_and_roles_of_servers_are_ignored() -> None:

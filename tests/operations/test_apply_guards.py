@@ -123,6 +123,19 @@ def test_the_apply_of_a_newer_colonnade_is_undone_only_with_overwrite(site, fiel
     assert "execute" in site.steps.events
 
 
+def test_an_upgrade_that_changes_no_file_is_still_applied_and_a_downgrade_refused(site):
+    """Without the apply's record, the site would go on refusing this version's commands."""
+    site.steps.note(apply_guards, "has_other_records", False)
+    session, manifest = site.session(SPEC), site.actual["b"].manifest
+    assert not site.state(session.site).plan().changes
+    manifest["last_apply"] = {**manifest["last_apply"], "colonnade": "10.0.0"}
+    with pytest.raises(UserError, match="this is the older"):
+        asyncio.run(apply.apply(session, yes=True))
+    manifest["last_apply"]["colonnade"] = "0.7.0"
+    assert [change.server for change in asyncio.run(apply.apply(session, yes=True)).plan.changes] == ["b"]
+    assert "execute" in site.steps.events
+
+
 def test_a_resumed_rotation_shows_pending_edits_before_its_only_question(site):
     session = site.interrupted_rotation(SPEC + "drain = 77\n")
     asyncio.run(rotate.rotate(session, Secret.CA))

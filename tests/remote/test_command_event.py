@@ -78,10 +78,3 @@ def test_the_reason_is_returned_if_no_server_records_it(site):
     site.failures = {"a": [UserError("a", "the disk is full")] * 2}
     open_servers(SERVERS[:1])
     assert site.event.end(0) == "a: the disk is full"
-
-
-def test_a_deploy_key_says_nothing_about_servers_of_an_older_release(site):
-    refusal = "refused: this key cannot ask this server for 'event'"
-    site.failures = {"a": [UserError("a", "write_event failed on the server", detail=refusal)]}
-    open_servers(SERVERS[:1])
-    assert (site.event.end(0), site.written) == ("", [])

@@ -9,7 +9,6 @@ import pytest
 
 from colonnade.apply.facts import known_facts
 from colonnade.errors import UserError
-from colonnade.model import document_versions
 from colonnade.model.layout import Facts
 from colonnade.spec.lab_network import HOST_NUMBERS, lab_host_numbers
 from colonnade.spec.state_files import load_by_server, save_by_server
@@ -37,12 +36,8 @@ def test_damaged_facts_are_measured_again(tmp_path: Path, text: str) -> None:
     assert known_facts(tmp_path, {}) == {}
 
 
-def test_a_newer_file_is_refused_and_never_replaced(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_newer_file_is_refused(tmp_path: Path) -> None:
     file = tmp_path / HOST_NUMBERS
     file.write_text(json.dumps(NEWER))
     with pytest.raises(UserError, match=r"addresses.json: written by colonnade 1\.4: upgrade"):
         load_by_server(file)
-    monkeypatch.setattr(document_versions, "on_newer", lambda error: None)
-    assert load_by_server(file) == {"a": 5}
-    save_by_server(file, {"b": 1})
-    assert json.loads(file.read_text()) == NEWER

@@ -11,6 +11,7 @@ from colonnade.model.plan import PREPARE, Change
 from colonnade.model.plurals import counted
 from colonnade.model.site import Server
 from colonnade.onhost.steps.plan_steps import RememberServers
+from colonnade.version import VERSION
 
 MEMBERS_STEP = "remember"
 
@@ -20,6 +21,18 @@ def members_change(servers: tuple[Server, ...], name: str, actual: Actual) -> It
     if actual.servers != servers:
         step = RememberServers(op="remember", component="base", servers=[as_dict(server) for server in servers])
         yield Change(name, PREPARE, MEMBERS_STEP, counted(len(servers), "server"), step=step)
+
+
+def version_changes(servers: tuple[Server, ...], actual: Mapping[str, Actual]) -> Iterator[Change]:
+    """Yields a change for each server that records another version of colonnade, for a plan that has no other change.
+
+    Only an apply with changes records its version, and until then the site refuses this version's other commands.
+    """
+    step = RememberServers(op="remember", component="base", servers=[as_dict(server) for server in servers])
+    for server in servers:
+        record = actual[server.name].manifest.get("last_apply", {}) if server.name in actual else {}
+        if any(record.get(field) not in (None, "", VERSION) for field in ("colonnade", "recorded_by")):
+            yield Change(server.name, PREPARE, MEMBERS_STEP, f"colonnade {VERSION}", step=step)
 
 
 def as_dict(server: Server) -> dict[str, Any]:

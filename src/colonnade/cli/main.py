@@ -29,7 +29,6 @@ from colonnade.model.verbs import TOPICS, VERBS
 from colonnade.operations.commands import May, connects, find_command
 from colonnade.version import VERSION
 
-newer_documents: list[UserError] = []
 if TYPE_CHECKING:
     from typer._click import Command, Context, HelpFormatter, Parameter
 
@@ -90,16 +89,6 @@ def _without_type(record: Callable[[Context], tuple[str, str] | None], ctx: Cont
         return None
     name = re.sub(r"<(int|float)( range)?>", "N", row[0])
     return re.sub(r" <[^|]*>", " VALUE" if name.startswith("-") else "", name), row[1]
-
-
-def warn_about_newer(error: UserError) -> None:
-    """Records that a document is from a newer colonnade.
-
-    Only the first prints a warning, because one upgrade is enough for all.
-    """
-    if not newer_documents:
-        print(with_given_options(f"warning: {error}"), file=sys.stderr)
-    newer_documents.append(error)
 
 
 def build(verbs: dict[str, str], *, list_only: bool = False) -> typer.Typer:
@@ -174,7 +163,7 @@ def main() -> None:
             _exit(error.exit_code)
         # --help, --version or a mistake. Only a shell's completion needs the options of all verbs.
         _exit(run(VERBS, list_only="_COLONNADE_COMPLETE" not in os.environ))
-    _connect_warnings(name)
+    _connect_warnings()
     if connects(sys.argv[1:]):
         _guard_site()
     _exit(_run_with_event(name))
@@ -200,27 +189,24 @@ def _run_with_event(verb: str) -> int:
     return code
 
 
-def _connect_warnings(verb: str) -> None:
-    """Installs the hooks that report slow logins and, if the verb may read them, documents of a newer version."""
+def _connect_warnings() -> None:
+    """Installs the hook that reports slow logins."""
     # Here, not above: with asyncio they would double the time of --help.
     from colonnade.cli.output.live_area import print_progress
-    from colonnade.model import document_versions
     from colonnade.model.progress import server_lines
     from colonnade.remote import waiting
 
-    if May.READ_NEWER in find_command([verb])[1]:
-        document_versions.on_newer = warn_about_newer
     waiting.on_slow_login = server_lines(print_progress)
 
 
 def _guard_site() -> None:
-    """Notes that the command will connect, and has its first login check the site's role in a pair."""
+    """Notes that the command will connect, and has its first login check the site's version and role."""
     # Here, not above: as in _connect_warnings.
-    from colonnade.cli.common import session, standby_commands
+    from colonnade.cli.common import session, site_guard
     from colonnade.remote import first_login
 
     session.will_connect = True
-    first_login.checks.append(partial(standby_commands.check_role, sys.argv[1:]))
+    first_login.checks.append(partial(site_guard.check_site, sys.argv[1:]))
 
 
 def _exit(code: int) -> NoReturn:
@@ -262,7 +248,7 @@ def run(verbs: dict[str, str], *, list_only: bool = False) -> int:
 
 
 def _usage(error: Exception) -> int:
-    """Prints a usage error of Typer, a lost connection or the need to upgrade, and returns the exit status.
+    """Prints a usage error of Typer or a lost connection, and returns the exit status.
 
     Any other error is a defect, and is raised again with its traceback.
     """
@@ -270,9 +256,6 @@ def _usage(error: Exception) -> int:
         print(f"error: the connection to a server was lost: {error}\n  try: run the command again", file=sys.stderr)
         return Exit.UNREACHABLE
     show = getattr(error, "show", None)
-    if show is None and newer_documents:
-        print(f"error: {newer_documents[0]}", file=sys.stderr)
-        return Exit.FAILED
     if show is None:
         raise error
     show()

@@ -7,8 +7,6 @@ from typing import Any
 from colonnade.model.app import App
 from colonnade.model.site import Site
 
-PROTOCOL = 1
-"""Raised when a request or a step changes so that the other side would misread it."""
 PLACEMENT = "servers, dedicated or once"
 CLOCK = "date +%s.%N"
 

@@ -1,8 +1,8 @@
-"""Reads documents that outlive a run. Commands that change something refuse those of a newer colonnade."""
+"""Reads documents that outlive a run. Refuses those of a newer colonnade."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from dataclasses import fields
 from typing import Any, TypeVar
 
@@ -13,24 +13,11 @@ from colonnade.version import VERSION
 T = TypeVar("T")
 
 
-def refuse(error: UserError) -> None:
-    raise error
-
-
-on_newer: Callable[[UserError], None] = refuse
-"""What to do about a document of a newer colonnade. Commands that change nothing replace it with a warning."""
-
-
 def read_document(where: str, name: str, document: Mapping[str, Any]) -> dict[str, Any]:
     """Returns the document's content in the newest version. `where` is its server, or empty for this computer."""
     if is_newer(name, dict(document)):
-        report_newer(where, name, document.get("written_by"))
+        raise newer_error(where, name, document.get("written_by"))
     return {key: value for key, value in migrate(name, dict(document)).items() if key not in STAMP}
-
-
-def report_newer(where: str, name: str, written_by: str | None) -> None:
-    """Reports a document that a newer colonnade wrote. In commands that change something, that raises UserError."""
-    on_newer(newer_error(where, name, written_by))
 
 
 def newer_error(where: str, name: str, written_by: str | None) -> UserError:
@@ -42,5 +29,5 @@ def newer_error(where: str, name: str, written_by: str | None) -> UserError:
 
 
 def from_fields(kind: type[T], values: Mapping[str, Any]) -> T:
-    """Builds a dataclass from the fields that this version knows. A newer version may have written more."""
+    """Builds a dataclass from a stored document, without the fields that only another version has."""
     return kind(**{field.name: values[field.name] for field in fields(kind) if field.name in values})  # type: ignore[arg-type]

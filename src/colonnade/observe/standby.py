@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from colonnade.components.standby.api import PARTNER
+from collections.abc import Mapping
+
 from colonnade.errors import UserError
-from colonnade.onhost.lib.standby_paths import STANDS_BY, UNFINISHED_TAKEOVER
+from colonnade.observe.site_identity import read_identities
+from colonnade.onhost.lib.standby_paths import UNFINISHED_TAKEOVER
+from colonnade.onhost.steps.site_identity import Identity
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.texts import read_texts
-
-ASK = f"[ ! -e {STANDS_BY} ] || {{ cat {PARTNER} || echo its partner; }}"
 
 
 async def serving_partner(fleet: Fleet) -> tuple[str, str] | None:
@@ -16,8 +17,11 @@ async def serving_partner(fleet: Fleet) -> tuple[str, str] | None:
 
     The servers know both, so the answer is also right for a checkout that is behind.
     """
-    answers, _ = await fleet.run_on(lambda remote: remote.run(ASK))
-    return next((parse_partner(answer.text) for answer in answers.values() if answer.text), None)
+    return partner_in(await read_identities(fleet))
+
+
+def partner_in(identities: Mapping[str, Identity]) -> tuple[str, str] | None:
+    return next((parse_partner(answer["partner"]) for answer in identities.values() if answer["partner"]), None)
 
 
 def parse_partner(text: str) -> tuple[str, str]:

@@ -21,21 +21,21 @@ class May(Flag):
     """It works on a site that stands by, because it needs no primary and no app."""
     CHANGE_ROLE = auto()
     """It finds out by itself which site serves."""
-    READ_NEWER = auto()
-    """It changes nothing, and shows what it understands of documents that a newer colonnade wrote."""
+    OTHER_VERSION = auto()
+    """It works on a site that runs another version of colonnade, because it upgrades the site or shows the upgrade."""
     PASS_OPTIONS = auto()
     """It runs another program, for which a `-y` would be meant."""
 
 
 LOCAL = May(0)
-READS = May.CONNECT | May.READ_NEWER
+READS = May.CONNECT
 ACTS = May.CONNECT | May.RECORD
 CHANGES = ACTS | May.LOCK
 
 COMMANDS = {
     "init": LOCAL,
     "try": LOCAL,
-    "check": May.READ_NEWER | May.ON_STANDBY,
+    "check": May.ON_STANDBY,
     "explain": LOCAL,
     "schema": LOCAL,
     **{f"secrets {verb}": LOCAL for verb in ("set", "get", "import", "pull", "list", "unset", "merge")},
@@ -44,8 +44,8 @@ COMMANDS = {
     "secrets rotate": CHANGES,
     "operators line": LOCAL,
     "operators remove": ACTS | May.ON_STANDBY,
-    "plan": READS | May.ON_STANDBY,
-    "apply": CHANGES | May.ON_STANDBY,
+    "plan": READS | May.ON_STANDBY | May.OTHER_VERSION,
+    "apply": CHANGES | May.ON_STANDBY | May.OTHER_VERSION,
     "scale": ACTS,
     "drain": CHANGES | May.DURING_RESTORE,
     "undrain": CHANGES | May.DURING_RESTORE,
@@ -58,14 +58,14 @@ COMMANDS = {
     "run-once": ACTS,
     "maintenance": CHANGES | May.DURING_RESTORE,
     "status": READS | May.ON_STANDBY,
-    "top": May.CONNECT,
-    "doctor": May.CONNECT | May.ON_STANDBY,
+    "top": READS,
+    "doctor": READS | May.ON_STANDBY,
     "alerts test": ACTS | May.ON_STANDBY,
     "logs": READS | May.ON_STANDBY,
     "events": READS | May.ON_STANDBY,
     "trace": READS,
     "dashboard": READS | May.ON_STANDBY,
-    "backup list": May.CONNECT,
+    "backup list": READS,
     "backup now": ACTS,
     "backup verify": ACTS,
     "backup sheet": May.RECORD | May.ON_STANDBY,

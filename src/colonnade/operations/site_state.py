@@ -17,6 +17,7 @@ from colonnade.apply.decommission.plan import (
     site_during_removal,
 )
 from colonnade.apply.facts import known_facts
+from colonnade.apply.members import version_changes
 from colonnade.apply.read import read
 from colonnade.apply.side_effects import failover_default_change, moved_workers
 from colonnade.apply.stored_data.lowered_limits import lowered_limits
@@ -69,6 +70,7 @@ class SiteState:
         changes = tuple(change for removal in self.removals for change in removal_changes(removal))
         admissions = tuple(change for change in additions if change.server not in self.design.servers)
         changes = (*plan.changes, *admissions, *changes)
+        changes = changes or tuple(version_changes(self.design.layout.site.servers, self.actual))
         return replace(plan, changes=changes, last_apply=last_apply(self.actual, self.spec))
 
 

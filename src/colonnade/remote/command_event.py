@@ -16,15 +16,12 @@ from threading import Thread
 
 from colonnade.errors import UserError
 from colonnade.model.site import Access, Server
-from colonnade.onhost.lib.answers import not_granted
 
 COPIES = 3
 # A command can use two sites, or other servers later on. A drill connects to every server alone.
 MOST_COPIES = 9
 # Seconds that a command's end waits for the first copy, after a success and after a failure, and for the others.
 SUCCESS_SECONDS, FAILURE_SECONDS, OTHERS_SECONDS = 15.0, 5.0, 1.0
-# What the agent of a deploy key answers until a newer colonnade has been applied.
-OLDER_GRANT = not_granted("event")
 
 
 class CommandEvent:
@@ -77,12 +74,11 @@ class CommandEvent:
                 await write(remote, None)
                 status = await asyncio.wrap_future(self._status)
                 await write(remote, status)
-        except (UserError, *LOST) as error:
-            if OLDER_GRANT not in str(error):
-                # The command may have rebooted the server, or made room on its disk.
-                status = await asyncio.wrap_future(self._status)
-                async with connect(server, access) as remote:
-                    await write(remote, status)
+        except (UserError, *LOST):
+            # The command may have rebooted the server, or made room on its disk.
+            status = await asyncio.wrap_future(self._status)
+            async with connect(server, access) as remote:
+                await write(remote, status)
         self._copies[server].set_result(None)
 
 

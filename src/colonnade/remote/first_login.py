@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from colonnade.remote.connection import Remote
+    from colonnade.remote.fleet import Fleet
 
-checks: list[Callable[[Mapping[str, Remote]], Awaitable[None]]] = []
-"""The first fleet of an operator gives them its connections. Each may raise UserError."""
+checks: list[Callable[[Fleet], Awaitable[None]]] = []
+"""They get a command's first fleet that has a connection. Each may raise UserError."""

@@ -94,8 +94,8 @@ async def open_fleet(servers: Iterable[Server], access: Access) -> AsyncIterator
             {name: result for name, result in named if isinstance(result, Remote)},
             {name: result for name, result in named if isinstance(result, UserError)},
         )
-        while first_login.checks and fleet.remotes and not access.is_granted:
-            await first_login.checks.pop()(fleet.remotes)
+        while first_login.checks and fleet.remotes:
+            await first_login.checks.pop()(fleet)
         with after_each_question(partial(_reconnect, fleet, login)):
             yield fleet
 

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.model.document_versions import read_document
-from colonnade.onhost.lib.document_versions import is_newer, stamp
+from colonnade.onhost.lib.document_versions import stamp
 from colonnade.spec.atomic_files import make_parents, replace
 
 
@@ -18,12 +18,9 @@ def load_by_server(file: Path) -> dict[str, Any]:
 
 
 def save_by_server(file: Path, values: Mapping[str, Any]) -> None:
-    """Saves the values by server.
-
-    It leaves the file of a newer colonnade alone: a command that changes nothing may have read it.
-    """
-    old, new = _document(file), stamp(file.name, {"servers": dict(values)})
-    if old != new and not is_newer(file.name, old):
+    """Saves the values by server."""
+    new = stamp(file.name, {"servers": dict(values)})
+    if new != _document(file):
         make_parents(file.parent)
         file.parent.mkdir(exist_ok=True)
         replace(file, json.dumps(new, indent=1).encode())

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import inspect
 import json
 import os
 import re
@@ -29,8 +28,6 @@ from colonnade.model.resources import ARCHIVES, File
 from colonnade.model.site import Role
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.programs.deploy_keys.deploy_requests import checked
-from colonnade.onhost.programs.deploy_keys.step_names import NAMES
-from colonnade.operations.deploy import leases
 from colonnade.operations.deploy.deploy_key import VARIABLE, require_same_terms, take_deploy_key
 from colonnade.operations.deploy.key_servers import KeyServers
 from colonnade.operations.deploy.releases import Releases
@@ -48,28 +45,6 @@ PUBLIC = KEY.export_public_key().decode().strip()
 LAYOUT = designed("guestbook").layout
 APP = replace(LAYOUT.site.apps[0], deploy_keys=(PUBLIC,))
 RELEASE, LAYER = "a" * 12, "b" * 16
-# What the servers of release 994b366 read from each request.
-PROTOCOL_1 = {
-    "lock": {"holder"},
-    "release survey": set(),
-    "release look": {"units"},
-    "release why": {"units", "since"},
-    "release unknown": {"layers"},
-    "release lacking": {"layers", "groups"},
-    "release fill": {"name", "kind"},
-    "release place": {"release", "layers", "record"},
-    "release point": {"links"},
-    "release intend": {"intent"},
-    "release begin": {"names", "release"},
-    "release turn": {"names", "release", "fresh"},
-    "release retire": {"names", "kill"},
-    "release migrated": {"release", "irreversible"},
-    "release note": {"line"},
-    "release prune": {"spared"},
-    "migrate": {"release", "start", "limit", "seen"},
-    "collect collect": {"release", "limit", "most"},
-    "collect clear": set(),
-}
 
 
 def granted(server: str, app: App = APP, layout: Layout = LAYOUT) -> Any:
@@ -116,12 +91,10 @@ class Guarded(KeyRemote):
 
 @dataclass
 class KeyBench(Bench):
-    has_candidates: bool = True
-
     @property
     def release(self) -> Releases:
         fleet = Fleet({name: Guarded(remote, self.app) for name, remote in self.world.fleet.remotes.items()})
-        servers = KeyServers(Layout(LAYOUT.site, VAULT, {}), fleet, self.app, has_candidates=self.has_candidates)
+        servers = KeyServers(Layout(LAYOUT.site, VAULT, {}), fleet, self.app)
         return Releases(servers, VAULT.ca_cert, self.said.append, self.folder.parent / "cache")
 
 
@@ -137,27 +110,6 @@ def test_deploys_and_rollbacks_pass_the_grants_of_all_servers(bench: Bench) -> N
     assert [line["number"] for line in asyncio.run(bench.release.servers.survey()).history] == [1, 2, 3]
     bench.write(crash="")
     with pytest.raises(UserError, match="keeps exiting"):
-        bench.deploy()
-    assert bench.world.serving(first)
-
-
-def test_a_key_and_servers_of_which_one_knows_no_candidates_deploy_and_go_back(bench: Bench, monkeypatch) -> None:
-    """0.4.0's keys send no `command`, and its servers drop that field and refuse the new requests."""
-    answer = Guarded._answer
-
-    def answer_as_before(remote: Guarded, stdin: bytes) -> bytes:
-        assert not re.search(rb'"(op|name)": ?"(renew|withdraw|hold)', stdin)
-        return answer(remote, re.sub(rb',"command":"\w*"', b"", stdin))
-
-    monkeypatch.setattr(Guarded, "_answer", answer_as_before)
-    monkeypatch.setattr(leases, "RENEW_EVERY", 0)
-    bench = KeyBench(bench.world, bench.folder, replace(bench.app, canary=1), [], has_candidates=False)
-    first = bench.deploy()
-    bench.write(main="x")
-    assert bench.world.serving(bench.deploy())
-    assert bench.rollback() == first
-    bench.write(broken_page="")
-    with pytest.raises(UserError, match="answers 500"):
         bench.deploy()
     assert bench.world.serving(first)
 
@@ -219,11 +171,6 @@ def test_monitors_take_the_runs_of_its_own_app_only(bench: Bench, verb: str) -> 
 def test_what_a_deploy_does_not_need_is_refused(server: str, sent: dict[str, Any], reason: str) -> None:
     with pytest.raises(Failed, match=reason):
         checked(granted(server), sent)
-
-
-def test_requests_keep_the_names_that_servers_of_older_releases_read() -> None:
-    sent = {" ".join((verb, op)).strip(): {*inspect.signature(step).parameters} for step, (verb, op) in NAMES.items()}
-    assert {name: fields - sent[name] for name, fields in PROTOCOL_1.items() if not fields <= sent[name]} == {}
 
 
 def test_the_server_chooses_command_and_account_of_a_migration() -> None:

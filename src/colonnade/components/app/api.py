@@ -5,7 +5,7 @@ from colonnade.components.app.background import process_units
 from colonnade.components.app.ending import close_connections, end_command
 from colonnade.components.app.environment import REFERENCES, SET, placeholders, unknown, variables_file
 from colonnade.components.app.image_sandbox import MOUNT_SOCKETS, ROOT, RUNTIME, adopt_image
-from colonnade.components.app.jobs import RUN_JOB, claim_properties, run_now
+from colonnade.components.app.jobs import claim_properties, run_now
 from colonnade.components.app.migration_guard import CHOOSE_ROLE
 from colonnade.components.app.old_copies import OldCopy, describe_old_copy, old_copies_script, parse_old_copies
 from colonnade.components.app.probes import release_probe_name, worker_probes
@@ -30,7 +30,6 @@ __all__ = [
     "RELEASES",
     "ROOT",
     "RUNTIME",
-    "RUN_JOB",
     "SET",
     "TRANSLATE_PORT",
     "WRITABLE",

@@ -31,7 +31,7 @@ from colonnade.components.pgbouncer.api import RECONNECT
 from colonnade.components.standby.api import NOTE_STEP, PARTNER, note_release_command
 from colonnade.model import events
 from colonnade.model.app import App
-from colonnade.model.deploy_key import PROTOCOL, drain_step, terms
+from colonnade.model.deploy_key import drain_step, terms
 from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
 from colonnade.model.recovery import UNFINISHED_RESTORE
@@ -48,6 +48,7 @@ from colonnade.onhost.programs.deploy_keys.grant import (
     Scripts,
     Workers,
 )
+from colonnade.version import VERSION
 
 DRAIN_STEP = "/etc/colonnade/deploy-keys/drain-step"
 """Has the `step_definition`, which a grant would otherwise repeat eight times for each app server."""
@@ -60,7 +61,7 @@ LABEL = r'([^"\\\x00-\x1f\ud800-\udfff]|\\["\\n]){0,300}'
 def grant(layout: Layout, server: Server, app: App) -> Grant:
     """Returns what the app's deploy key may do on this server."""
     runs = server.has(Role.APP)
-    hello = {"protocol": PROTOCOL, "terms": terms(layout.site, app), "candidates": True, "numbers": True}
+    hello = {"protocol": VERSION, "terms": terms(layout.site, app)}
     if runs:
         passwords = {"gate": gate_password(layout), "edge": deploy_passes(layout.vault, app)[0]}
         hello |= {"ca_certs": layout.vault.ca_certs, "passwords": passwords}
@@ -127,7 +128,6 @@ def _for_good_or_leased(drain: Drain) -> str:
 
 def _database(layout: Layout, app: App) -> Scripts:
     """Returns the scripts that a deploy key may run on a database server: restore state, and kept releases."""
-    # An older colonnade takes any answer for an unfinished restore, and changes nothing either.
     takes_over = f"! grep -qsx begun {UNFINISHED_TAKEOVER} || echo yes"
     stands_by = f"; {takes_over}; [ ! -e {STANDS_BY} ] || cat {PARTNER}" if layout.site.partner else ""
     steps = {"restoring": (f"[ ! -e {UNFINISHED_RESTORE} ] || echo yes{stands_by}", "")}

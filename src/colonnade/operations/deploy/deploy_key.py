@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator, Sequence
@@ -12,10 +11,11 @@ from pathlib import Path
 
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
-from colonnade.model.deploy_key import PLACEMENT, PROTOCOL, terms
+from colonnade.model.deploy_key import PLACEMENT, terms
 from colonnade.model.layout import Facts, Layout
 from colonnade.model.site import Access, Role, Site
 from colonnade.model.vault import Vault
+from colonnade.observe.site_identity import greet
 from colonnade.observe.standby import parse_partner, standing_by
 from colonnade.onhost.lib.developer_keys import account_name
 from colonnade.onhost.programs.deploy_keys.grant import Hello
@@ -24,8 +24,6 @@ from colonnade.operations.deploy.key_servers import KeyServers, require_step
 from colonnade.operations.opening.lock import majority_lock
 from colonnade.operations.operator import Operator
 from colonnade.operations.selection import selected_app, selected_apps
-from colonnade.remote.agent import exchange
-from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import open_fleet
 from colonnade.remote.ssh_library import asyncssh
 from colonnade.spec import Loaded, load
@@ -95,8 +93,6 @@ class GrantedKey(ABC):
             fleet = all_servers[0].fleet
             for error in fleet.failures.values():
                 self.operator.log(f"warning: {error}")
-            if not all(servers.has_candidates for servers in all_servers):
-                self.operator.log(f"warning: an interrupted {verb} is not withdrawn until an operator has run apply")
             await stack.enter_async_context(majority_lock(self.site, fleet, verb))
             databases, problem = fleet.reached(self.site.with_role(Role.DB)), "does not say whether it is restored"
             answer = max((await require_step(fleet, databases, "restoring", problem)).values(), default=b"").decode()
@@ -116,13 +112,10 @@ class GrantedKey(ABC):
         async with open_fleet(site.servers, self.access(app)) as fleet:
             if not fleet.remotes:
                 raise next(iter(fleet.failures.values()))
-            answers = await fleet.run_or_raise(_greet)
+            answers = await fleet.run_or_raise(greet)
             for name, answer in answers.items():
                 require_same_terms(site, app, name, answer)
-            has_candidates = all(answer.get("candidates") for answer in answers.values())
-            keeps_numbers = all(answer.get("numbers") for answer in answers.values())
-            layout = _layout(site, app, answers)
-            yield KeyServers(layout, fleet, app, has_candidates=has_candidates, keeps_numbers=keeps_numbers)
+            yield KeyServers(_layout(site, app, answers), fleet, app)
 
 
 @dataclass(frozen=True)
@@ -143,16 +136,8 @@ class DeployKey(GrantedKey):
         return replace(self.site.access, user=account_name(app.name), deploy_key=self.private)
 
 
-async def _greet(remote: Remote) -> Hello:
-    answer: Hello = json.loads(await exchange(remote, "hello", {"verb": "hello"}))
-    return answer
-
-
 def require_same_terms(site: Site, app: App, server: str, answer: Hello) -> None:
     """Raises UserError if the spec differs from the applied one. The server would silently go by its own values."""
-    if answer["protocol"] != PROTOCOL:
-        hint = "install the version of colonnade that ran the last apply"
-        raise UserError(server, "has another version of the protocol for deploy keys; nothing was changed", hint)
     in_spec = {PLACEMENT: None, **terms(site, app)}
     if changed := [key for key, value in in_spec.items() if answer["terms"].get(key) != value]:
         problem = f"the spec differs from the applied one in {', '.join(changed)}; nothing was changed"

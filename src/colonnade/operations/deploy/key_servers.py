@@ -10,7 +10,7 @@ from colonnade.apply.drain.plan import by_run_on
 from colonnade.components.local_proxy.api import drainable_servers
 from colonnade.errors import UserError
 from colonnade.model.deploy_key import drain_step
-from colonnade.model.drain import HOLD_SECONDS, Drain
+from colonnade.model.drain import Drain
 from colonnade.model.site import Role, Server
 from colonnade.operations.deploy.fleet_state import ServerAppState
 from colonnade.operations.deploy.server_steps import AppServers
@@ -31,30 +31,10 @@ def _as_hold(drain: Drain) -> Drain:
 
 @dataclass(frozen=True)
 class KeyServers(AppServers):
-    has_candidates: bool = True
-    """Servers that 0.4.0 has applied know no candidates. There only the way back ends a generation that has failed."""
-    keeps_numbers: bool = True
-    """Servers that 0.6.0 or older has applied refuse a request for the number of a change."""
-
-    @property
-    def voters(self) -> tuple[Server, ...]:
-        return super().voters if self.keeps_numbers else ()
-
-    async def renew(self, server: Server, command: str) -> None:
-        if self.has_candidates:
-            await super().renew(server, command)
-
-    async def withdraw(self, server: Server) -> None:
-        if self.has_candidates:
-            await super().withdraw(server)
-
     async def hold_back(self, drains: Iterable[Drain], serving: Iterable[Drain] = ()) -> None:
         """Undrains `serving`, then drains `drains` for a limited time."""
         await self.undrain(serving)
-        if self.has_candidates:
-            await self._require(map(_as_hold, drains), "drain")
-        else:
-            await self.drain(drains, HOLD_SECONDS)
+        await self._require(map(_as_hold, drains), "drain")
 
     async def replace_workers(self, new: Iterable[Drain], old: Iterable[Drain], lease: float) -> None:
         await self.undrain(new)

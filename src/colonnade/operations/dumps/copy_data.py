@@ -6,12 +6,12 @@ from dataclasses import replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from colonnade.components.app.api import RUN_JOB
 from colonnade.components.shared.postgres.psql import psql
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
-from colonnade.model.resources import ARCHIVES
 from colonnade.model.site import Role, Site
+from colonnade.model.site_version import require_same_version
+from colonnade.observe.site_identity import read_identities, server_versions
 from colonnade.operations.database_servers import find_primary
 from colonnade.operations.dumps.dump_mask import Mask
 from colonnade.operations.dumps.dumps import export_database, plan_database_import, run_import
@@ -24,8 +24,6 @@ from colonnade.spec.user_text import read_text
 # See job_runs.py. In the database, so that it arrives together with the data, and holds on servers that join later.
 JOBS_OFF = "colonnade.jobs_off"
 STOP_JOBS = f"CREATE SCHEMA IF NOT EXISTS colonnade; CREATE TABLE IF NOT EXISTS {JOBS_OFF} ()"
-# A server's program for jobs names the table, or is a launcher: all programs in archives know the table.
-KNOWS_JOBS_OFF = f"grep -qF -e {JOBS_OFF} -e {ARCHIVES}/"
 
 
 async def copy_data(source: Session, target: Session, app: App, mask: Path | None, *, yes: bool = False) -> None:
@@ -35,7 +33,7 @@ async def copy_data(source: Session, target: Session, app: App, mask: Path | Non
     """
     original = _original(source.site, target.site, app)
     masking = Mask(str(mask), read_text(mask)) if mask else None
-    await _require_stoppable_jobs(target, app)
+    await _require_this_version(target.site, source.site)
     if not yes:
         servers = ", ".join(f"{server.name} ({server.address})" for server in target.site.with_role(Role.DB))
         data = f"the data of {source.site.name}, {f'masked by {mask}' if mask else 'not masked'}"
@@ -71,11 +69,9 @@ def _original(source: Site, target: Site, app: App) -> App:
     raise UserError("--from", problem, "name another with --app", exit_code=Exit.USAGE)
 
 
-async def _require_stoppable_jobs(target: Session, app: App) -> None:
-    """Raises if the app has jobs, and an app server is unreachable or too old to turn them off."""
-    async with open_fleet(target.site.with_role(Role.APP) if app.jobs else (), target.site.access) as fleet:
-        for error in fleet.failures.values():
-            raise error
-        for remote in fleet.remotes.values():
-            problem = "would run jobs on the copy: it was set up by an older colonnade"
-            await remote.require(f"{KNOWS_JOBS_OFF} {RUN_JOB}", problem, hint="colonnade apply")
+async def _require_this_version(*sites: Site) -> None:
+    """Raises UserError unless all servers that answer run this version. Others might run jobs on the copy."""
+    for site in sites:
+        async with open_fleet(site.servers, site.access) as fleet:
+            if unfinished := require_same_version(server_versions(await read_identities(fleet)), site.name):
+                raise UserError(site.name, unfinished)

@@ -8,7 +8,7 @@ import pyrage
 from pydantic import BaseModel, ValidationError
 
 from colonnade.errors import UserError
-from colonnade.model.document_versions import newer_error, report_newer
+from colonnade.model.document_versions import newer_error
 from colonnade.spec.secrets.contents import NEWEST, Contents, FormOne
 from colonnade.spec.secrets.operator_key import identity, key_path, own_name
 from colonnade.version import VERSION
@@ -55,20 +55,13 @@ def unseal_content(sealed: bytes, path: Path) -> Contents:
         form = Form.model_validate_json(plain)
         if form.version == 1:
             return FormOne.model_validate_json(plain).migrated({str(key.to_public()): own_name()})
-        return _newer(path, form, plain) if form.version > NEWEST else Contents.model_validate_json(plain)
+        if form.version > NEWEST:
+            raise newer_error("", path.name, form.written_by)
+        return Contents.model_validate_json(plain)
     except pyrage.DecryptError as error:
         raise _refused(path, str(error), str(key.to_public())) from None
     except ValidationError:
         raise _damaged(path) from None
-
-
-def _newer(path: Path, form: Form, plain: bytes) -> Contents:
-    """Reads a file of a newer colonnade, if this version understands it. Commands that change something refuse it."""
-    report_newer("", path.name, form.written_by)
-    try:
-        return Contents.model_validate_json(plain)
-    except ValidationError:
-        raise newer_error("", path.name, form.written_by) from None
 
 
 def _sealed(path: Path) -> bytes:

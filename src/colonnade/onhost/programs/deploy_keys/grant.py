@@ -21,15 +21,12 @@ DEVELOPER = "@DEVELOPER@"
 class Hello(TypedDict):
     """What a server tells a key first. Only app servers send `ca_certs` and `passwords`."""
 
-    protocol: int
+    protocol: str
+    """The version of colonnade that has applied the server. Keys of every release compare this field first."""
     terms: Document
     python: str
     machine: str
     runtime: str | None
-    candidates: NotRequired[bool]
-    """Whether the server withdraws a generation that nobody approves. Servers of 0.4.0 do not."""
-    numbers: NotRequired[bool]
-    """Whether the server keeps the number of the app's last change. Servers of 0.6.0 do not."""
     ca_certs: NotRequired[str]
     passwords: NotRequired[dict[str, str]]
 
