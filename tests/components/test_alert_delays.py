@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import math
 import re
-from dataclasses import replace
 from functools import cache
 
 import pytest
@@ -16,8 +15,7 @@ from colonnade.observe.dashboard.metrics import NOW
 from colonnade.observe.dashboard.sources.prometheus import FLOW
 from colonnade.observe.top import load_queries
 from colonnade.onhost.programs.patroni import corruption
-from colonnade.onhost.steps import read
-from tests.sites import FACTS, ROOT, VAULT, file_of, measured, with_every_alert
+from tests.sites import ROOT, VAULT, file_of, measured, with_every_alert
 
 # Seconds from a fault to its alert at worst, in release 0.4.0 or when it was added: a scrape, an evaluation, and `for`.
 RELEASED = {
@@ -52,7 +50,6 @@ MOST_LATER = 30
 # Seconds for which a healthy site may be in the alert's state: the longest failover of the database, the cache and an
 # address.
 FAILOVERS = {"NoPrimary": 26, "NoWorkerAnswers": 26, "NoCachePrimary": 7, "AddressUnheld": 6}
-pytestmark = pytest.mark.parametrize("is_older", [False, True], ids=["new site", "site from before 0.5"])
 
 
 def seconds(duration):
@@ -60,106 +57,87 @@ def seconds(duration):
 
 
 @cache
-def text_of(path, is_older):
+def text_of(path):
     """Returns a file of the monitor a. On an older site, only b says that it is older."""
     site = with_every_alert()
-    facts = {**measured(site), "b": replace(FACTS, has_older_scrapes=is_older)}
+    facts = measured(site)
     return file_of(design(site, VAULT, facts), "a", path)
 
 
 @cache
-def rendered(path, is_older):
-    return yaml.safe_load(text_of(path, is_older))
+def rendered(path):
+    return yaml.safe_load(text_of(path))
 
 
-def scrape_interval(is_older):
+def scrape_interval():
     """Returns the interval of the slowest job."""
-    usual = rendered(CONFIG, is_older)["global"]["scrape_interval"]
-    return max(seconds(job.get("scrape_interval", usual)) for job in rendered(CONFIG, is_older)["scrape_configs"])
+    usual = rendered(CONFIG)["global"]["scrape_interval"]
+    return max(seconds(job.get("scrape_interval", usual)) for job in rendered(CONFIG)["scrape_configs"])
 
 
-def rules(is_older):
+def rules():
     """Yields each rule with the seconds between its evaluations."""
-    for group in rendered(RULES, is_older)["groups"]:
-        interval = seconds(group.get("interval", rendered(CONFIG, is_older)["global"]["evaluation_interval"]))
+    for group in rendered(RULES)["groups"]:
+        interval = seconds(group.get("interval", rendered(CONFIG)["global"]["evaluation_interval"]))
         yield from ((rule, interval) for rule in group["rules"])
 
 
-def critical_alerts(is_older):
-    return [
-        (rule, interval) for rule, interval in rules(is_older) if rule.get("labels", {}).get("severity") == "critical"
-    ]
+def critical_alerts():
+    return [(rule, interval) for rule, interval in rules() if rule.get("labels", {}).get("severity") == "critical"]
 
 
 def pending(rule, interval):
     return math.ceil(seconds(rule["for"]) / interval) * interval
 
 
-def worst_delay(rule, interval, is_older):
+def worst_delay(rule, interval):
     poll = corruption.INTERVAL if corruption.METRIC in rule["expr"] else 0
-    recordings = [every for other, every in rules(is_older) if "record" in other and other["record"] in rule["expr"]]
-    return poll + scrape_interval(is_older) + max(recordings, default=0) + interval + pending(rule, interval)
+    recordings = [every for other, every in rules() if "record" in other and other["record"] in rule["expr"]]
+    return poll + scrape_interval() + max(recordings, default=0) + interval + pending(rule, interval)
 
 
-def test_no_critical_alert_comes_much_later_than_it_did(is_older):
+def test_no_critical_alert_comes_much_later_than_it_did():
     later = {}
-    for rule, interval in critical_alerts(is_older):
+    for rule, interval in critical_alerts():
         name = rule["alert"]
-        later[name] = max(later.get(name, -math.inf), worst_delay(rule, interval, is_older) - RELEASED[name])
+        later[name] = max(later.get(name, -math.inf), worst_delay(rule, interval) - RELEASED[name])
     assert later.keys() == RELEASED.keys()
     assert {name: delay for name, delay in later.items() if delay > MOST_LATER} == {}
-    if is_older:
-        # That delay is the server's own look at the database, and does not depend on scrapes.
-        assert {name: delay for name, delay in later.items() if delay > 0} == {"DatabaseCorrupt": 10}
 
 
-def test_neither_one_scrape_nor_a_failover_raises_a_critical_alert(is_older):
+def test_neither_one_scrape_nor_a_failover_raises_a_critical_alert():
     # ServerDown needs all targets of a server to be down at once. The mark of a bad page is no passing state.
-    for rule, interval in critical_alerts(is_older):
+    for rule, interval in critical_alerts():
         if rule["alert"] not in ("ServerDown", "DatabaseCorrupt"):
-            assert pending(rule, interval) > scrape_interval(is_older) + FAILOVERS.get(rule["alert"], 0), rule["alert"]
+            assert pending(rule, interval) > scrape_interval() + FAILOVERS.get(rule["alert"], 0), rule["alert"]
 
 
-def test_a_lost_server_is_known_before_the_warnings_that_it_replaces(is_older):
-    (lost,) = (
-        worst_delay(rule, interval, is_older) for rule, interval in rules(is_older) if rule.get("alert") == "ServerDown"
-    )
-    (target,) = (pending(rule, interval) for rule, interval in rules(is_older) if rule.get("alert") == "TargetDown")
-    assert lost + seconds(rendered(CONFIG, is_older)["global"]["scrape_timeout"]) < target
+def test_a_lost_server_is_known_before_the_warnings_that_it_replaces():
+    (lost,) = (worst_delay(rule, interval) for rule, interval in rules() if rule.get("alert") == "ServerDown")
+    (target,) = (pending(rule, interval) for rule, interval in rules() if rule.get("alert") == "TargetDown")
+    assert lost + seconds(rendered(CONFIG)["global"]["scrape_timeout"]) < target
 
 
 @pytest.mark.parametrize("reader", ["rules", "dashboard", "top", "grafana"])
-def test_each_window_holds_two_scrapes_and_time_to_spare(reader, is_older):
+def test_each_window_holds_two_scrapes_and_time_to_spare(reader):
     text = {
-        "rules": " ".join(rule["expr"] for rule, _ in rules(is_older)),
+        "rules": " ".join(rule["expr"] for rule, _ in rules()),
         "dashboard": " ".join([*NOW.values(), *FLOW.values()]),
         "top": " ".join(load_queries(1).values()),
         "grafana": (ROOT / "docs/grafana/site.json").read_text(),
     }[reader]
     windows = re.findall(r"\[(\d+[smhd])\]", text)
-    assert min(map(seconds, windows)) > 2 * scrape_interval(is_older)
+    assert min(map(seconds, windows)) > 2 * scrape_interval()
 
 
-def test_the_last_scrape_counts_as_recent(is_older):
-    limits = re.findall(r"timestamp\(.*?\) > time\(\) - (\d+)\)", " ".join(rule["expr"] for rule, _ in rules(is_older)))
-    assert min(map(int, limits)) > scrape_interval(is_older) + seconds(
-        rendered(CONFIG, is_older)["global"]["scrape_timeout"]
-    )
+def test_the_last_scrape_counts_as_recent():
+    limits = re.findall(r"timestamp\(.*?\) > time\(\) - (\d+)\)", " ".join(rule["expr"] for rule, _ in rules()))
+    assert min(map(int, limits)) > scrape_interval() + seconds(rendered(CONFIG)["global"]["scrape_timeout"])
 
 
-def test_a_series_that_has_ended_is_recent_for_less_time_than_its_alert_waits(is_older):
+def test_a_series_that_has_ended_is_recent_for_less_time_than_its_alert_waits():
     limits = {}
-    for rule, interval in critical_alerts(is_older):
+    for rule, interval in critical_alerts():
         if match := re.search(r"timestamp\(.*?\) > time\(\) - (\d+)\)", rule["expr"]):
             limits[rule["alert"]] = int(match[1]) <= pending(rule, interval)
     assert limits == {"AddressHeldTwice": True, "TwoPrimaries": True}
-
-
-def test_a_site_keeps_its_interval_from_apply_to_apply(is_older, tmp_path, monkeypatch):
-    assert scrape_interval(is_older) == (10 if is_older else 20)
-    assert read.PROMETHEUS_CONFIG == CONFIG
-    config = tmp_path / "prometheus.yml"
-    monkeypatch.setattr(read, "PROMETHEUS_CONFIG", str(config))
-    assert not read.has_older_scrapes()
-    config.write_text(text_of(CONFIG, is_older))
-    assert read.has_older_scrapes() == is_older

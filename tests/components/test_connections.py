@@ -48,8 +48,6 @@ def test_leases_and_jobs_have_pools_of_their_own_within_the_two_thirds(limit):
     app = replace(site.apps[0], database=Database(connections=limit))
     design = design_of(replace(site, apps=(app,)))
     pools = dict(re.findall(r"^(\S+) = .* dbname=web .*pool_size=(\d+)", file_of(design, "a", CONFIG), re.MULTILINE))
-    # A generation uses either these or their successors.
-    del pools["web-leases"], pools["web-runs"]
     assert budgets(design.layout)["web"].of_role == limit - 6
     assert 3 * sum(map(int, pools.values())) <= limit * 2 / 3
     urls = [file_of(design, "a", f"/etc/colonnade/apps/web.{name}.env") for name in ("leases", "runs")]

@@ -118,7 +118,7 @@ def test_what_is_read_is_what_the_plan_compares(agent: Agent, monkeypatch: pytes
     agent.act(files(file(path, "1\n")), UNIT, TASK)
     for name, answer in {"installed_packages": (["nginx"], ["httpd"]), "listening": {}, "users": ["root"]}.items():
         monkeypatch.setattr(read, name, lambda answer=answer: answer)
-    monkeypatch.setattr(read, "facts", lambda address, public, manifest: {"memory": 1, "cpus": 1})
+    monkeypatch.setattr(read, "facts", lambda address, public: {"memory": 1, "cpus": 1})
     monkeypatch.setattr(read, "unit_states", agent.unit_states)
     monkeypatch.setattr(read, "active", lambda names: set())
     monkeypatch.setattr(read, "UNITS", ())

@@ -12,7 +12,6 @@ from typing import TypeVar
 
 from colonnade.components import discover
 from colonnade.design.monitored_units import monitored_units
-from colonnade.design.older_defaults import with_older_apps
 from colonnade.design.plan_notes import plan_notes
 from colonnade.design.ports import with_ports
 from colonnade.design.standby import quiet_on_standby, with_conditions
@@ -38,7 +37,7 @@ Part = tuple[str, tuple[Resource, ...]]
 
 def lay_out(site: Site, vault: Vault, facts: Mapping[str, Facts]) -> Layout:
     """Collects every component's listeners, certificates and rules into the layout. This is pass 1 of a design."""
-    first_app, site = site.apps[0].name, with_older_apps(with_ports(site, facts), facts)
+    first_app, site = site.apps[0].name, with_ports(site, facts)
     offers = [
         offer
         for server in site.servers

@@ -9,7 +9,7 @@ from functools import cached_property
 from colonnade.model.app import App, uses_tls
 from colonnade.model.authority import Authority, trusted_path
 from colonnade.model.postgres import Postgres, recorded_postgres
-from colonnade.model.rules import OLDER_SCRAPE_SECONDS, SCRAPE_SECONDS, Rule
+from colonnade.model.rules import Rule
 from colonnade.model.site import Role, Server, Site
 from colonnade.model.vault import Vault
 
@@ -152,10 +152,6 @@ class Facts:
     name_servers: Sequence[str] = field(default_factory=list)
     postgres_version: str = ""
     """The major version that the server records for its site. Empty without a record."""
-    older_apps: Mapping[str, Sequence[str]] = field(default_factory=dict)
-    """The apps that a colonnade before 0.4 has set up on its site, each with its processes of that time."""
-    has_older_scrapes: bool = False
-    """It is a monitor that scrapes as often as before 0.5."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -186,12 +182,6 @@ class Layout:
         """Return the site's major version of PostgreSQL, with its paths and packages."""
         names = (server.name for server in self.site.servers if server.name in self.facts)
         return recorded_postgres(self.facts[name].postgres_version for name in names)
-
-    @cached_property
-    def scrape_seconds(self) -> int:
-        """Return the interval of scrapes. One older monitor decides for all, also for those that replace it."""
-        is_older = any(facts.has_older_scrapes for facts in self.facts.values())
-        return OLDER_SCRAPE_SECONDS if is_older else SCRAPE_SECONDS
 
     @cached_property
     def _listeners(self) -> dict[tuple[str, str], tuple[Listener, ...]]:

@@ -7,8 +7,6 @@ from enum import StrEnum
 
 SCRAPE_SECONDS = 20
 """Between two scrapes. A rate over one minute, as on most dashboards, still has a sample to spare."""
-OLDER_SCRAPE_SECONDS = 10
-"""On a site from before 0.5, whose owners' queries may have shorter windows."""
 
 
 class Severity(StrEnum):
@@ -57,9 +55,9 @@ class Recording:
 Rule = AlertRule | Recording
 
 
-def recent(series: str, scrape_seconds: int) -> str:
+def recent(series: str) -> str:
     """Returns the series without those that the last scrape lacks.
 
     A monitor that has restarted does not know which series have ended, and would count them for five more minutes.
     """
-    return f"({series} and timestamp({series}) > time() - {scrape_seconds + 10})"
+    return f"({series} and timestamp({series}) > time() - {SCRAPE_SECONDS + 10})"

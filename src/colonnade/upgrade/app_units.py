@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from colonnade.model.actual import Actual
 from colonnade.model.site import Site
-from colonnade.onhost.steps.older_apps import older_units, without_app
+from colonnade.upgrade.steps.app_units import older_units, without_app
 
 
 def has_app_units(site: Site, server: Actual) -> bool:

@@ -11,12 +11,17 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from packaging.version import Version
 
 from colonnade.model.upgrade import DefaultChange
+from colonnade.upgrade import kept_defaults
 from colonnade.upgrade.old_site import OldSite
 
 Entry = Callable[[OldSite], Iterable[DefaultChange]]
 
 CHANGES: Mapping[str, tuple[Entry, ...]] = {
-    "0.8.0": (),
+    "0.8.0": (
+        kept_defaults.process_defaults,
+        kept_defaults.var_tmp,
+        kept_defaults.scrape_interval,
+    ),
 }
 
 

@@ -15,11 +15,11 @@ from colonnade.model.design import Design
 from colonnade.model.layout import Layout
 from colonnade.model.plan import Plan
 from colonnade.model.site import Site
-from colonnade.onhost.steps.older_apps import adopt_apps
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
 from colonnade.upgrade.app_units import has_app_units, without_app_units
 from colonnade.upgrade.shared_cache import convert_shared_cache, runs_shared_cache
+from colonnade.upgrade.steps.app_units import adopt_apps
 
 
 @dataclass(frozen=True)

@@ -49,8 +49,6 @@ class Machine:
     """Workers that have passed the health gate since a command last started them."""
     hung: set[str] = field(default_factory=set)
     """Workers that answer nothing until they start again."""
-    exits: dict[str, str] = field(default_factory=dict)
-    """The SERVICE_RESULT of each unit that keeps exiting."""
     starts_late: bool = False
     """A `collect` or a migration begins only after systemd was asked about it once."""
     late: dict[str, Any] = field(default_factory=dict)
@@ -120,15 +118,7 @@ class Machine:
         state = self.units.get(unit, ["inactive", 0])
         # It exits again between any two looks.
         state[1] += state[0] == "activating"
-        if state[0] == "activating" and unit in self.exits:
-            self._after_exit(unit)
         return f"NRestarts={state[1]}\nActiveState={state[0]}\nJob={'1' if unit in self.queued else ''}\n"
-
-    def _after_exit(self, unit: str) -> None:
-        """Runs the unit's ExecStopPost for real."""
-        for script in re.findall(r"(?m)^ExecStopPost=\S*/bin/sh -c '(.*)'$", self.unit_file(unit)):
-            command = ["sh", "-c", script.replace("$$", "$").replace("%n", unit)]
-            subprocess.run(command, env={"SERVICE_RESULT": self.exits[unit]}, check=True)
 
     def _stop(self, unit: str) -> None:
         is_busy = self.busy and re.match(r"colonnade-web-.*@", unit) and self.state(unit) in ("active", "deactivating")
@@ -188,16 +178,6 @@ class Machine:
         flaws = ("app/crash", "root/app/crash") if is_worker else ("app/process-crashes",)
         if any((release / flaw).exists() for flaw in flaws) or "CRASH=" in self.runs_with(unit):
             self.units[unit] = ["activating", 9 if is_worker else 0]
-            self.exits[unit] = "exit-code"
-        elif not is_worker and (result := self._result_of_process(unit, release)):
-            self.units[unit], self.exits[unit] = ["activating", 0], result
-
-    def _result_of_process(self, unit: str, release: Path) -> str:
-        """Returns how a process ends right after its start, or nothing if it stays up."""
-        others = (other for other in self.units if other != unit and other.startswith(unit.partition("@")[0]))
-        if (release / "app/holds-port").exists() and any(self.state(other) != "inactive" for other in others):
-            return "exit-code"
-        return "success" if (release / "app/process-exits").exists() else ""
 
     def _end(self, command: list[str]) -> None:
         """What end-workers does, at once; not at all while there are streams."""

@@ -84,7 +84,6 @@ def _process_unit_file(app: App, process: Process, server: Server) -> str:
         variables,
         drain=process.drain,
         stop_signal=process.stop_signal,
-        may_exit=process.may_exit,
         process=process.name,
     )
     return unit_file(app, program)

@@ -25,8 +25,6 @@ ISOLATED = ("PrivateIPC=true", "InaccessiblePaths=-/run/dbus -/run/systemd/trans
 HOME = "/run/colonnade-home"
 TMP, SHARED_MEMORY = "/tmp", "/dev/shm"  # noqa: S108 - each unit has its own
 DEFAULT_TMP_SIZE = "25%"
-# The kernel's default.
-OLDER_TMP_SIZE = "50%"
 # Of the server, for each unit: one worker may be large while the others are small.
 DEFAULT_MEMORY = "80%"
 # Servers of Node.js, such as `next start`, list the network's addresses to print their URL, and fail if they may not.
@@ -54,20 +52,15 @@ def _disk(app: App, *, is_worker: bool) -> tuple[str, ...]:
 
 def temporary_folders(app: App) -> tuple[str, ...]:
     """Returns the folders that have a bound."""
-    folders = (*(() if spools_to_disk(app) else (TMP, VAR_TMP)), SHARED_MEMORY, HOME, *runtime_folders(app))
+    folders = (*(() if app.asks_for_var_tmp else (TMP, VAR_TMP)), SHARED_MEMORY, HOME, *runtime_folders(app))
     return tuple(dict.fromkeys(folders))
-
-
-def spools_to_disk(app: App) -> bool:
-    """Returns whether the app's /var/tmp is on the disk. Debian's disks have no quota for it."""
-    return app.asks_for_var_tmp or app.keeps_var_tmp
 
 
 def _bounded(app: App) -> tuple[str, ...]:
     """Returns a file system for each temporary folder. With PrivateTmp all units would share the room of two."""
-    options = f"mode=1777,size={app.tmp_size or (OLDER_TMP_SIZE if app.is_older else DEFAULT_TMP_SIZE)}"
+    options = f"mode=1777,size={app.tmp_size or DEFAULT_TMP_SIZE}"
     folders = (f"TemporaryFileSystem={path}:{options}" for path in temporary_folders(app))
-    return (f"PrivateTmp={'true' if spools_to_disk(app) else 'false'}", *folders)
+    return (f"PrivateTmp={'true' if app.asks_for_var_tmp else 'false'}", *folders)
 
 
 def writable(app: App) -> tuple[str, ...]:

@@ -64,10 +64,6 @@ def settings_files(layout: Layout, server: Server, app: App) -> Iterable[File]:
     }
     if app.disk and here.workers:
         index["has_disk"] = True
-    if app.is_older:
-        index["older_processes"] = [process.name for process in app.processes if process.is_older]
-    if app.keeps_var_tmp:
-        index["keeps_var_tmp"] = True
     if app.database.pool == "session" and has_own_database(layout.site, server):
         index["has_sessions_on_socket"] = True
     yield from files

@@ -14,7 +14,6 @@ from colonnade.components.shared.rendering import render
 from colonnade.model.app import App
 from colonnade.model.app_disks import disk_unit, lock_unit
 from colonnade.onhost.lib.slices import APPS, slice_of
-from colonnade.onhost.steps.older_defaults import CLEAN, FAILED, exits_path
 
 TRANSLATE_PORT = "/etc/colonnade/apps/translate-port"
 SERVICES = "/etc/systemd/system/colonnade-services-of-app@.target"
@@ -40,8 +39,6 @@ class Program:
     drain: int | None = None
     """Seconds that it has to stop, where they are not the app's."""
     stop_signal: str = "SIGTERM"
-    may_exit: bool = False
-    """It notes how it ends, because an exit with 0 fails no check."""
     process: str = ""
     """Of a process: its name."""
 
@@ -82,9 +79,6 @@ def unit_file(app: App, program: Program) -> str:
         translate_port=TRANSLATE_PORT,
         apart=apart(app, release, is_worker=program.numbered, in_slice=_slice(app, program)),
         services=services_of(app),
-        exits=exits_path(app.name, "%n"),
-        clean=CLEAN,
-        failed=FAILED,
         stop=stop_properties(program.drain or app.drain, program.stop_signal),
         disk=lock_unit(app, "%i") if program.numbered else disk_unit(app.name),
     )

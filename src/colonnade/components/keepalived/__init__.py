@@ -109,14 +109,6 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         yield Package(name)
     yield User("keepalived_script")
     yield Directory(FOLDER)
-    settings: dict[str, str | int] = {
-        "MARK": MARK,
-        "TABLE": TABLE,
-        # The on-release of 0.4.0 is a script that reads these three for each change, until keepalived reloads.
-        "SLOW": latency_watch.SLOW,
-        "RELEASED": f"{PROGRAMS}/{released}",
-        "ADDRESSES": " ".join(vip.address for vip in site.vips),
-    }
     names = []
     yield from on_release_files(site, f"{PROGRAMS}/{released}")
     if is_moved_by_provider(site):
@@ -124,7 +116,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         yield from python_program(f"{PROGRAMS}/{released}", "keepalived.close_connections")
     else:
         names.append(released)
-    yield from shell_programs("keepalived", PROGRAMS, *names, **settings)
+    yield from shell_programs("keepalived", PROGRAMS, *names, MARK=MARK, TABLE=TABLE)
     seconds = HAPROXY_ANSWER_WITH_MOVER if is_moved_by_provider(site) else HAPROXY_ANSWER
     neighbours = [other.address for other in others(layout, server)]
     yield from haproxy_watch.resources(HANDED_OVER, seconds, neighbours, has_peers=bool(peers))

@@ -19,7 +19,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
     held, before = (f"count by (address, server) ({expression})" for expression in (series, f"{series} offset 5m"))
     yield AlertRule(
         "AddressHeldTwice",
-        f"count by (address) (count by (address, server) {recent(series, layout.scrape_seconds)}) > 1",
+        f"count by (address) (count by (address, server) {recent(series)}) > 1",
         Severity.CRITICAL,
         "balancer",
         "{{ $labels.address }} is held by {{ $value }} balancers",

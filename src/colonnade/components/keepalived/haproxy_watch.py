@@ -19,7 +19,7 @@ LOST = "/run/colonnade-haproxy-lost"
 
 
 def resources(drained: str, answer_seconds: float, neighbours: list[str], *, has_peers: bool) -> Iterable[Resource]:
-    """Yields keepalived's check script and, with several load balancers, the daemon that watches HAProxy."""
+    """Yields the file that turns the check off and, with several load balancers, the daemon that watches HAProxy."""
     settings: Settings = {
         "alive_port": ALIVE_PORT,
         "answer_seconds": answer_seconds,
@@ -29,7 +29,7 @@ def resources(drained: str, answer_seconds: float, neighbours: list[str], *, has
         "lost_file": LOST,
         "check_script": CHECK,
     }
-    yield File(CHECK, render("keepalived", CHECK, **settings), mode=0o755)
+    yield File(CHECK, render("keepalived", CHECK), mode=0o755)
     if has_peers:
         unit = File(UNIT, render("keepalived", UNIT, program=PROGRAM, lost=LOST))
         yield from python_daemon(PROGRAM, "keepalived.watch_haproxy", settings, unit, rereads_settings=True)

@@ -39,7 +39,7 @@ def _leader(layout: Layout) -> Iterable[Rule]:
     )
     yield AlertRule(
         "TwoPrimaries",
-        f"sum{recent('patroni_primary', layout.scrape_seconds)} > 1",
+        f"sum{recent('patroni_primary')} > 1",
         CRITICAL,
         "database",
         "{{ $value }} PostgreSQL servers claim to be primary",

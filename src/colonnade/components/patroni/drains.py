@@ -17,7 +17,6 @@ from colonnade.model.site import Role, Server
 FOLDER = "/etc/colonnade/patroni/conf.d"
 DRAINED = "/etc/colonnade/patroni/drained.yml"
 LINK = f"{FOLDER}/drained.yml"
-# Servers of earlier versions have it under this path, and are drained before they get a new one.
 WATCH = "/etc/colonnade/patroni/heed"
 
 

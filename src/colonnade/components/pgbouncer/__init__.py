@@ -12,7 +12,6 @@ from colonnade.components.shared.daemon_faults import Daemon, daemon_faults, sig
 from colonnade.components.shared.journals import restarts_journal
 from colonnade.components.shared.postgres.clients import (
     LEASES_POOL,
-    OLDER_POOLS,
     POOLS_FOLDER,
     PRIMARY_PORT,
     REPLICA_PORT,
@@ -71,7 +70,6 @@ def config(layout: Layout, path: str) -> str:
         replica_port=REPLICA_PORT,
         leases_pool=LEASES_POOL,
         runs_pool=RUNS_POOL,
-        older_pools=OLDER_POOLS,
         records_of=records_of,
         budgets=budgets(layout),
         clients=pool_clients(layout).value,

@@ -55,16 +55,16 @@ def rules(layout: Layout) -> str:
     site = layout.site
     partner_environment = site.partner.environment if site.partner else None
     annotator = Annotator(site.option(PrometheusOptions).runbooks, site.environment, partner_environment)
-    return _rules_file(layout.rules, annotator, layout.scrape_seconds)
+    return _rules_file(layout.rules, annotator)
 
 
 @lru_cache(maxsize=16)
-def _rules_file(rules: tuple[Rule, ...], annotator: Annotator, scrape_seconds: int) -> str:
+def _rules_file(rules: tuple[Rule, ...], annotator: Annotator) -> str:
     """Renders the rules as YAML.
 
     The result is the same on every monitor, and mostly the same after a change of the site.
     """
-    return as_yaml({"groups": rule_groups(rules, annotator, scrape_seconds)})
+    return as_yaml({"groups": rule_groups(rules, annotator)})
 
 
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:

@@ -9,6 +9,7 @@ from urllib.parse import parse_qs, urlsplit
 
 from colonnade.components.shared.rendering import as_yaml
 from colonnade.model.layout import Certificate, Layout, Listener
+from colonnade.model.rules import SCRAPE_SECONDS
 from colonnade.model.site import Role
 
 RULES_DIRECTORY = "/etc/prometheus/rules"
@@ -44,7 +45,7 @@ def configuration(layout: Layout) -> str:
     certificate = layout.certificate("monitor", layout.with_role(Role.MONITOR)[0])
     tree = {
         "global": {
-            "scrape_interval": f"{layout.scrape_seconds}s",
+            "scrape_interval": f"{SCRAPE_SECONDS}s",
             "scrape_timeout": TIMEOUT,
             "evaluation_interval": EVALUATION,
             # No label tells the monitors apart: what both see is one alert.

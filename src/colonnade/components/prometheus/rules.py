@@ -8,30 +8,15 @@ from typing import Any
 
 from colonnade.components.prometheus.annotations import Annotator
 from colonnade.components.shared.lost_server import SITE_WARNINGS
-from colonnade.model.rules import OLDER_SCRAPE_SECONDS, SCRAPE_SECONDS, AlertRule, Recording, Rule, Severity
+from colonnade.model.rules import SCRAPE_SECONDS, AlertRule, Recording, Rule, Severity
 
 # An alert that waits so long is evaluated once a minute, not after each scrape.
 SLOW_MINUTES = 5
 SECONDS = {"s": 1, "m": 60, "h": 3600}
 LOST = 'ALERTS{alertname="ServerDown",alertstate="firing"}'
-# These alerts wait to outlast a scrape, so they wait less on a site that keeps the older interval.
-OLDER_WAITS = {
-    "AddressHeldTwice": "20s",
-    "AddressUnheld": "20s",
-    "EtcdNoLeader": "20s",
-    "FailsafeMode": "30s",
-    "NoCachePrimary": "30s",
-    "NoPrimary": "45s",
-    "NoSynchronousStandby": "30s",
-    "TierDown": "20s",
-    "TwoPrimaries": "20s",
-    "WritesHang": "20s",
-}
 
 
-def rule_groups(
-    rules: Iterable[Rule], annotator: Annotator, scrape_seconds: int = SCRAPE_SECONDS
-) -> list[dict[str, Any]]:
+def rule_groups(rules: Iterable[Rule], annotator: Annotator) -> list[dict[str, Any]]:
     """Sorts the rules into Prometheus' groups.
 
     Recordings come first, because a group is evaluated in order. Then come the urgent alerts, each tier's alerts, and
@@ -39,8 +24,6 @@ def rule_groups(
     """
     all_rules = tuple(rules)
     alerts = [rule for rule in all_rules if isinstance(rule, AlertRule)]
-    if scrape_seconds == OLDER_SCRAPE_SECONDS:
-        alerts = [replace(rule, for_=OLDER_WAITS.get(rule.name, rule.for_)) for rule in alerts]
     tiers: dict[str, list[dict[str, Any]]] = {}
     for rule in alerts:
         if not (_is_urgent(rule) or _is_slow(rule)):
@@ -52,7 +35,7 @@ def rule_groups(
     return [
         {"name": "recorded", "rules": [_recording_entry(rule) for rule in all_rules if isinstance(rule, Recording)]},
         {"name": "urgent", "rules": [_alert_entry(rule, annotator) for rule in alerts if _is_urgent(rule)]},
-        *({"name": tier, "interval": f"{scrape_seconds}s", "rules": members} for tier, members in tiers.items()),
+        *({"name": tier, "interval": f"{SCRAPE_SECONDS}s", "rules": members} for tier, members in tiers.items()),
         {"name": "slow", "interval": "1m", "rules": slow},
     ]
 

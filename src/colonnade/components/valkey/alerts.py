@@ -15,7 +15,7 @@ STALLED = 480
 def alerts(layout: Layout) -> Iterable[Rule]:
     # A site with one app needs no name for its cache.
     of = " of {{ $labels.app }}" if len(layout.site.apps) > 1 else ""
-    yield from _leader([app.name for app in layout.site.apps], of, layout.scrape_seconds)
+    yield from _leader([app.name for app in layout.site.apps], of)
     yield AlertRule(
         "CacheReplicaAlone",
         "redis_master_link_up == 0",
@@ -47,7 +47,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
     )
 
 
-def _leader(apps: Iterable[str], of: str, scrape_seconds: int) -> Iterable[Rule]:
+def _leader(apps: Iterable[str], of: str) -> Iterable[Rule]:
     """Yields the alerts about each cache's primary: none, two, or a new one."""
     # Where no Valkey of an app answers there is no series to sum.
     none = " or ".join(f'label_replace(vector(0), "app", "{app}", "", "")' for app in apps)
@@ -62,7 +62,7 @@ def _leader(apps: Iterable[str], of: str, scrape_seconds: int) -> Iterable[Rule]
     )
     yield AlertRule(
         "TwoCachePrimaries",
-        f"sum by (app) {recent(PRIMARIES, scrape_seconds)} > 1",
+        f"sum by (app) {recent(PRIMARIES)} > 1",
         Severity.WARNING,
         "cache",
         f"{{{{ $value }}}} Valkey servers{of} claim to be primary",

@@ -41,9 +41,6 @@ class Index(TypedDict):
     processes: dict[str, ProcessIndex]
     jobs: list[str]
     has_disk: NotRequired[bool]
-    older_processes: NotRequired[list[str]]
-    """Only of an app that a colonnade before 0.4 has set up: its processes of that time, on all servers."""
-    keeps_var_tmp: NotRequired[bool]
     has_sessions_on_socket: NotRequired[bool]
     """Nothing reads it. It changes when the site gets a second database server, so a new generation starts then."""
     files: list[str]
@@ -90,21 +87,11 @@ def applied_name(app: str) -> str:
         return ""
 
 
-def is_older(app: str) -> bool:
-    """Returns whether the app's units are still the templates that a colonnade before 0.4 has applied."""
-    return not (live_name(app) or os.path.exists(f"{APPLIED}/{app}.json"))
-
-
 def index_of(app: str, name: str) -> Index:
     """Returns the index of the named settings. Raises Failed if they are gone."""
     if not (index := _read_index(app, folder_of(app, name))):
         raise Failed(f"the settings {name} of {app} are not here any more")
     return index
-
-
-def newest_index(app: str) -> Index | None:
-    """Returns the applied index. Between the adoption of an older app and its first files, that is the live index."""
-    return _read_index(app, APPLIED) or _read_index(app, folder_of(app, "current"))
 
 
 def _read_index(app: str, folder: str) -> Index | None:

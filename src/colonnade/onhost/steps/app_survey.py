@@ -17,13 +17,11 @@ from colonnade.onhost.steps.app_settings import (
     applied_name,
     describe_settings,
     folder_of,
-    is_older,
     live_name,
 )
 from colonnade.onhost.steps.app_units import Generation, at_work, is_at_work
 from colonnade.onhost.steps.candidates import read_candidate
 from colonnade.onhost.steps.held import is_held
-from colonnade.onhost.steps.older_defaults import exits_path, failed_exits
 from colonnade.onhost.steps.release_state import (
     described,
     history,
@@ -40,7 +38,6 @@ Units = dict[str, tuple[str, int, str]]
 """By unit: its state, its restarts since it was started, and its release.
 
 The state is systemd's ActiveState, or `waiting` for a predecessor, or `paused`, or `standby` without its lease.
-A process that may exit is `active` between its runs too, and only its failures count as restarts.
 """
 
 
@@ -95,7 +92,7 @@ def survey(app: str, generations: Sequence[Sequence[str]], processes: Sequence[s
         "served": [pointed(root, name) for name in ("next", "last")],
         "releases": {name: described(f"{root}/releases/{name}") for name in kept(root)},
         "generations": [_slot(app, slot) for slot in range(len(generations))],
-        "processes": _states(app, processes, current) if is_older(app) else _processes(app),
+        "processes": _processes(app),
         "has_candidate": read_candidate(app) is not None,
         "is_held": is_held(app),
         "live": describe_settings(app, live, folder_of(app, live)),
@@ -188,8 +185,6 @@ def _processes(app: str) -> Units:
 
 def _units_in(app: str, units: Sequence[str]) -> list[str]:
     """Returns the units of the workers and processes in the slot to which `units` belong."""
-    if is_older(app):
-        return list(units)
     slot = slot_of(units[0])
     processes = [unit for unit, generation in background.processes_of(app).items() if generation.slot == slot]
     if not workers.serves(app, slot):
@@ -202,9 +197,6 @@ def _states(app: str, units: Collection[str], release: str) -> Units:
     is_paused, states = os.path.exists(background.pause_mark(app)), {}
     for unit, properties in shown_by_systemd([*units], "ActiveState,NRestarts,Job,StatusText").items():
         state, restarts = properties.get("ActiveState", ""), int(properties.get("NRestarts") or 0)
-        if os.path.exists(exits_path(app, unit)):
-            restarts = failed_exits(app, unit, restarts)
-            state = "active" if state in ("activating", "deactivating") else state
         if is_paused and not is_worker(app, unit):
             state = "paused"
         elif state == "inactive" and properties.get("Job"):

@@ -17,7 +17,6 @@ from colonnade.onhost.lib.unit_names import SUFFIXES, AppUnit, first_name, parse
 from colonnade.onhost.steps import app_units
 from colonnade.onhost.steps.app_settings import index_of
 from colonnade.onhost.steps.app_units import Generation, ask_to_stop, remove_ended, write_unit, written_units
-from colonnade.onhost.steps.older_defaults import exits_path
 from colonnade.onhost.steps.release_state import discard, root_of, text
 from colonnade.onhost.steps.schedules import record_schedule
 
@@ -85,9 +84,8 @@ def units_of(app: str, generation: Generation) -> list[str]:
 
 
 def write_process(app: str, generation: Generation, unit: str, after: Iterable[str] = ()) -> None:
-    """Writes the process's unit, discards its record of exits, and records its generation."""
+    """Writes the process's unit, and records its generation."""
     conditions = (f"ConditionPathExists={root_of(app)}/processes/{unit}", f"ConditionPathExists=!{pause_mark(app)}")
-    discard(exits_path(app, unit))
     write_unit(app, generation, unit, (*conditions, *(f"After={other}" for other in after)), parse_unit(unit).number)
     record_process(app, unit, generation)
 

@@ -13,7 +13,6 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from colonnade.onhost.lib.answers import Failed
-from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import remove, write_atomically
 from colonnade.onhost.lib.generation_phases import Event, Phase, next_phase
 from colonnade.onhost.lib.unit_names import slot_of
@@ -23,7 +22,6 @@ from colonnade.onhost.steps.app_settings import (
     choose_settings,
     folder_of,
     index_of,
-    is_older,
     variable_names,
 )
 from colonnade.onhost.steps.app_units import Generation, enable, reload_systemd, start
@@ -56,9 +54,6 @@ def start_release(
 
     An empty release empties the slot.
     """
-    if is_older(app):
-        _start_from_templates(app, release, names, processes, fresh)
-        return
     _begin(app, slot_of(names[0]), command)
     generation = _place(app, release, names, fresh, settings)
     if release:
@@ -73,8 +68,7 @@ def start_release(
 @one_at_a_time()
 def start_workers(app: str, release: str, names: Sequence[str], settings: str = "", command: str = "") -> None:
     """Starts only the workers of a generation, ahead of the server's turn."""
-    if not is_older(app):
-        _begin(app, slot_of(names[0]), command)
+    _begin(app, slot_of(names[0]), command)
     generation = _place(app, release, names, True, settings)
     reload_systemd()
     start(_worker_units(app, generation))
@@ -97,20 +91,19 @@ def start_process(app: str, process: str, command: str) -> None:
 @one_at_a_time()
 def renew_candidate(app: str, command: str) -> None:
     """Begins the candidate's lease anew. Raises Failed if the candidate was withdrawn."""
-    if not is_older(app):
-        next_phase(_phase(app, command), Event.RENEW)
-        renew_lease(app)
+    next_phase(_phase(app, command), Event.RENEW)
+    renew_lease(app)
 
 
 @one_at_a_time()
 def retire_workers(app: str, names: Sequence[str], end: Sequence[str], kill: bool, command: str = "") -> None:
     """Approves the candidate, which takes over, and ends the generation whose workers get no requests any more."""
     slot, process = slot_of(names[0]), ""
-    if command and not is_older(app):
+    if command:
         approved = record_phase(app, next_phase(_phase(app, command), Event.APPROVE))
         _replace_with(app, approved)
         process = approved.process
-    elif not is_older(app):
+    else:
         _take_over(app, workers.generation_in(app, 1 - slot))
     if kill:
         workers.kill_workers(app, slot)
@@ -187,19 +180,18 @@ def _worker_units(app: str, generation: Generation) -> list[str]:
 def _serving(app: str) -> Generation:
     """Returns the one generation that serves. Raises Failed if there is none, or two."""
     slots = [slot for slot in (0, 1) if workers.serves(app, slot)]
-    if len(slots) != 1 or is_older(app):
+    if len(slots) != 1:
         raise Failed(f"a single process of {app} cannot restart here now: apply first, or restart the whole app")
     return workers.generation_in(app, slots[0])
 
 
 def _place(app: str, release: str, names: Sequence[str], fresh: bool, settings: str) -> Generation:
     """Gives the slot the workers of a generation, and ends the processes that the slot has of another generation."""
-    has_settings = release and not is_older(app)
-    chosen = choose_settings(app, release, settings) if has_settings else ""
+    chosen = choose_settings(app, release, settings) if release else ""
     generation = Generation(slot_of(names[0]), release, chosen)
     # A rollback may return to the generation that this server holds.
     remove(hold_mark(app, release, chosen))
-    wanted = workers.expected_workers(app, generation) if chosen else names if release else ()
+    wanted = workers.expected_workers(app, generation) if chosen else ()
     if chosen and index_of(app, chosen).get("has_disk"):
         # Its worker cannot start beside another, and one that is killed may leave the disk's data half written.
         for slot in (0, 1) if fresh else (1 - generation.slot,):
@@ -234,12 +226,3 @@ def _take_over(app: str, generation: Generation) -> None:
     measure_pause(app)
     is_applied = generation.settings == applied_name(app)
     forget_changes(app, [change for change in unfinished_changes(app) if change != "apply" or is_applied])
-
-
-def _start_from_templates(app: str, release: str, names: Sequence[str], processes: Sequence[str], fresh: bool) -> None:
-    """Deploys to a server that this version has not applied yet. Processes there read their code through `current`."""
-    _place(app, release, names, fresh, "")
-    run(["systemctl", "stop", *processes])
-    point(app, {"current": release})
-    if release:
-        start([*workers.worker_units(app, names), *processes])

@@ -9,9 +9,8 @@ from typing import TypedDict
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.role_names import reserve_of
-from colonnade.onhost.steps.app_settings import folder_of, live_name, pinned
-from colonnade.onhost.steps.older_defaults import with_var_tmp_on_disk
-from colonnade.onhost.steps.release_state import loaded, pointed, root_of
+from colonnade.onhost.steps.app_settings import live_name, pinned
+from colonnade.onhost.steps.release_state import pointed, root_of
 
 
 class Reserve(TypedDict):
@@ -44,8 +43,6 @@ def bind_to_live(app: str, command: Sequence[str], properties: Sequence[str], re
         raise Failed(f"{app} has no release there yet")
     if _needs_reserve(app, reserve["choose_role"]):
         properties = (*properties, f"EnvironmentFile=-{reserve['variables']}")
-    if (loaded(f"{folder_of(app, settings)}/{app}.json") or {}).get("keeps_var_tmp"):
-        properties = with_var_tmp_on_disk(properties)
     return {
         "release": release,
         "command": [pinned(app, word, release, settings) for word in command],

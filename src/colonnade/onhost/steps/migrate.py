@@ -20,9 +20,8 @@ from colonnade.onhost.lib.files import flush, remove
 from colonnade.onhost.lib.systemd import shown_by_systemd
 from colonnade.onhost.lib.transient_units import unit_command
 from colonnade.onhost.lib.unit_names import migration_unit
-from colonnade.onhost.steps.app_settings import choose_settings, index_of, is_older, pinned
+from colonnade.onhost.steps.app_settings import choose_settings, pinned
 from colonnade.onhost.steps.app_units import is_at_work
-from colonnade.onhost.steps.older_defaults import with_var_tmp_on_disk
 from colonnade.onhost.steps.release_state import IRREVERSIBLE, root_of, said_irreversible, text
 from colonnade.onhost.steps.transient import property_flags
 from colonnade.onhost.steps.waiting import operator_is_gone
@@ -84,11 +83,8 @@ def run_migration(
     """Starts the migration if asked to. Waits for its end, more than `seen` reports, or more than `shown` bytes."""
     name, folder = migration_unit(app), f"{root_of(app)}/releases/{release}"
     if not is_at_work(name) and start and not os.path.exists(f"{folder}/migrated"):
-        if not is_older(app):
-            chosen = choose_settings(app, release, settings)
-            unit = {**unit, "properties": [pinned(app, line, release, chosen) for line in unit["properties"]]}
-            if index_of(app, chosen).get("keeps_var_tmp"):
-                unit["properties"] = with_var_tmp_on_disk(unit["properties"])
+        chosen = choose_settings(app, release, settings)
+        unit = {**unit, "properties": [pinned(app, line, release, chosen) for line in unit["properties"]]}
         begin(name, folder, unit, limit)
     log, waited = f"{folder}/migrate.log", 0.0
     while is_at_work(name):

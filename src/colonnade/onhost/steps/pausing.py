@@ -12,7 +12,7 @@ from colonnade.onhost.lib.files import rename, write_atomically
 from colonnade.onhost.lib.metrics import Sample
 from colonnade.onhost.lib.unit_names import ending_unit, is_worker, parse_unit
 from colonnade.onhost.steps import app_units, background, detached, workers
-from colonnade.onhost.steps.app_settings import folder_of, is_older
+from colonnade.onhost.steps.app_settings import folder_of
 from colonnade.onhost.steps.app_units import ask_to_stop, at_work, written_units
 from colonnade.onhost.steps.held import is_held
 from colonnade.onhost.steps.plan_steps import StopApp
@@ -41,9 +41,7 @@ def hold_jobs(app: str) -> list[str]:
 
 
 def _mark_paused(app: str) -> None:
-    """Writes the app's pause mark unless it exists. Raises `Failed` for an app of an older version."""
-    if is_older(app):
-        raise Failed(f"{app} cannot be paused before the first apply of this version of colonnade")
+    """Writes the app's pause mark unless it exists."""
     if not os.path.exists(background.pause_mark(app)):
         write_atomically(background.pause_mark(app), b"paused\n")
         measure_pause(app)

@@ -19,12 +19,10 @@ from colonnade.onhost.lib.live_record import RELEASE, Report, report_of
 from colonnade.onhost.lib.manifest import UNCONFIRMED, load_manifest
 from colonnade.onhost.lib.systemd import unit_states
 from colonnade.onhost.steps.app_survey import LiveApp, live_apps
-from colonnade.onhost.steps.older_apps import older_apps
 from colonnade.onhost.steps.release_state import history
 
 RELEASES = "/srv/colonnade"
 POSTGRES_RECORD = "/etc/colonnade/postgresql-version"
-PROMETHEUS_CONFIG = "/etc/prometheus/prometheus.yml"
 UNITS = ("/etc/systemd/system", "/usr/lib/systemd/system")
 # Its environment file.
 WORKER = "/etc/colonnade/apps/{}-1.env"
@@ -51,8 +49,6 @@ class MeasuredFacts(TypedDict):
     open_files: int
     name_servers: list[str]
     postgres_version: str
-    older_apps: dict[str, list[str]]
-    has_older_scrapes: bool
 
 
 class ServerState(TypedDict):
@@ -80,7 +76,7 @@ def read_server(address: str, public: Sequence[str], markers: Sequence[str] = ()
     manifest["programs"] = {path: entry for path, entry in manifest["programs"].items() if os.path.exists(path)}
     packages, provided = installed_packages()
     return {
-        "facts": facts(address, public, manifest),
+        "facts": facts(address, public),
         "servers": manifest["servers"],
         "releases": releases(),
         "records": {app: report_of(history(f"{RELEASES}/{app}"), RELEASE, runs) for app, runs in releases().items()},
@@ -158,8 +154,8 @@ def wanted_at_boot() -> set[str]:
     return {name for folder in links for name in os.listdir(folder)}
 
 
-def facts(address: str, public: Sequence[str], manifest: Document) -> MeasuredFacts:
-    """Measures the server: its memory, processors, system, network and disk, and what older versions have left."""
+def facts(address: str, public: Sequence[str]) -> MeasuredFacts:
+    """Measures the server: its memory, processors, system, network and disk."""
     return {
         "memory": os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES"),
         "cpus": os.cpu_count() or 1,
@@ -177,14 +173,7 @@ def facts(address: str, public: Sequence[str], manifest: Document) -> MeasuredFa
         "open_files": open_files(),
         "name_servers": name_servers(),
         "postgres_version": postgres_version(),
-        "older_apps": older_apps(manifest),
-        "has_older_scrapes": has_older_scrapes(),
     }
-
-
-def has_older_scrapes() -> bool:
-    """Returns whether this server's Prometheus has the interval of the releases before 0.5."""
-    return "global:\n  scrape_interval: 10s\n" in text_or_empty(PROMETHEUS_CONFIG)
 
 
 def postgres_version() -> str:

@@ -79,13 +79,12 @@ def place_workers(app: str, generation: Generation, names: Sequence[str], fresh:
 
 
 def link_worker(app: str, generation: Generation, name: str) -> None:
-    """Gives a worker its generation. Without settings it runs from the template of an older colonnade."""
+    """Gives a worker its generation."""
     path = f"{root_of(app)}/workers/{name}"
-    if generation.settings:
-        conditions = (f"ConditionPathExists={file}" for file in (path, f"{path}.settings", f"!{path}.retired"))
-        for unit in units_of(app, generation, [name]):
-            write_unit(app, generation, unit, conditions)
-        link(f"{path}.settings", f"../settings/{generation.settings}")
+    conditions = (f"ConditionPathExists={file}" for file in (path, f"{path}.settings", f"!{path}.retired"))
+    for unit in units_of(app, generation, [name]):
+        write_unit(app, generation, unit, conditions)
+    link(f"{path}.settings", f"../settings/{generation.settings}")
     link(path, f"../releases/{generation.release}")
 
 

@@ -82,9 +82,6 @@ class Shipment:
             problem = f"has Python {state.python} on {state.machine}, and the release was built for others"
             hint = "colonnade plan, which tells this computer what servers have; then colonnade deploy"
             raise UserError(server.name, f"{problem}; nothing was changed", hint)
-        if any(layer.kind == PYTHON for layer in layers) and not (state.live or state.applied):
-            problem = "has units of an older colonnade, which start only Debian's Python; nothing was changed"
-            raise UserError(server.name, problem, "colonnade apply; then colonnade deploy")
         return fitting
 
     def _counting(self, server: Server, archives: Iterable[Path]) -> Callable[[int], None]:

@@ -26,9 +26,6 @@ PORTS = {Client.POOLS: 6432, Client.SESSIONS: 6433, Client.MIGRATIONS: 6434}
 LEASES_POOL, RUNS_POOL = "{app}-records-leases", "{app}-records-runs"
 """PgBouncer's names of an app's database for the leases of `once` and for the records of jobs. Each is a pool of one
 connection, so that neither waits behind the app's queries. No app's name has a hyphen."""
-OLDER_POOLS = ("{app}-leases", "{app}-runs")
-"""The same pools with the app's own role, for generations that 0.6.0 has started. The pools above have other names
-because `apply` changes PgBouncer before it creates their role."""
 PRIMARY_PORT, REPLICA_PORT = 15432, 15433
 """On 127.0.0.2, for programs that show a certificate themselves."""
 PROXY_SOCKETS = "/run/colonnade-endpoints"

@@ -17,18 +17,17 @@ from colonnade.onhost.lib.files import LOCK, exclusive, write_atomically
 from colonnade.onhost.lib.hashes import digest
 from colonnade.onhost.lib.manifest import load_manifest, save_manifest
 from colonnade.onhost.lib.unit_names import AppUnit, is_worker, parse_unit, slot_of
-from colonnade.onhost.steps import app_settings, app_units, background, release_state, workers
+from colonnade.onhost.steps import app_settings, app_units, background, workers
 from colonnade.onhost.steps.app_settings import (
     Index,
     folder_of,
     keep_copy,
     live_name,
     name_from,
-    newest_index,
     variable_names,
 )
 from colonnade.onhost.steps.app_units import Generation, boot_link, reload_systemd
-from colonnade.onhost.steps.release_state import discard, kept, link, one_at_a_time, pointed, root_of
+from colonnade.onhost.steps.release_state import discard, kept, link, loaded, one_at_a_time, pointed, root_of
 
 Entries = Mapping[str, Mapping[str, object]]
 
@@ -45,15 +44,13 @@ def older_job_files(app: str, files: Entries) -> list[str]:
     return [path for path, entry in files.items() if entry["component"] == "app" and re.fullmatch(pattern, path)]
 
 
-def older_apps(manifest: Document) -> dict[str, list[str]]:
-    """Returns the apps that a colonnade before 0.4 has set up, each with its processes of that time."""
-    apps, root = {}, release_state.ROOT
-    for app in sorted(os.listdir(root)) if os.path.isdir(root) else ():
-        if units := older_units(app, manifest["units"]):
-            apps[app] = sorted({unit.name for unit in map(parse_unit, units) if unit.is_process})
-        elif os.path.isdir(root_of(app)) and (index := newest_index(app)) and "older_processes" in index:
-            apps[app] = index["older_processes"]
-    return apps
+def older_processes(app: str, manifest: Document) -> list[str] | None:
+    """Returns the processes that the app had before 0.4, or None for a younger app."""
+    if units := older_units(app, manifest["units"]):
+        return sorted({unit.name for unit in map(parse_unit, units) if unit.is_process})
+    index = loaded(f"{app_settings.APPLIED}/{app}.json") or loaded(f"{folder_of(app, 'current')}/{app}.json") or {}
+    names: list[str] | None = index.get("older_processes")
+    return names
 
 
 def without_app(app: str, manifest: Document) -> Document:
@@ -137,12 +134,12 @@ def _settings(app: str, units: list[str]) -> dict[str, bytes]:
         "workers": sum(is_worker(app, unit) and slot_of(unit) == 0 for unit in units),
         "processes": {name: {"count": count, "overlap": False} for name, count in counts.items()},
         "jobs": jobs,
-        "older_processes": sorted(counts),
         "files": list(files),
         "also_reads": [],
         "fingerprints": {},
     }
-    return {f"{app}.json": json.dumps(index).encode(), **files}
+    # If this apply is interrupted, the next plan still has to name the defaults that change for these processes.
+    return {f"{app}.json": json.dumps({**index, "older_processes": sorted(counts)}).encode(), **files}
 
 
 def _read_bytes(path: str) -> bytes:
