@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from fnmatch import fnmatch
 from typing import NamedTuple
 
-from tests.promises.releases import RELEASES
+from tests.promises.releases import TAKEN_OVER
 
 
 class Cost(NamedTuple):
@@ -68,8 +68,7 @@ GATE = Area(
 UPGRADE = Area(
     Cost(13, 8.5),
     "lab/upgrade",
-    "upgrade model/upgrade onhost/lib/document_versions onhost/lib/manifest onhost/steps/older_apps "
-    "model/document_versions design/older_defaults onhost/steps/older_defaults",
+    "upgrade model/upgrade onhost/lib/document_versions onhost/lib/manifest model/document_versions",
 )
 
 ENDPOINTS = "components/local_proxy/files/etc/colonnade/endpoints"
@@ -497,7 +496,7 @@ AREAS = {
         "lab/sudo lab/root_process lab/requirements lab/forwarding lab/apt_sources spec/state_owner trial/machine",
     ),
     "tutorial": Area(Cost(10, 9.3), _in("lab", "tutorial first_server")),
-    **{f"upgrade-{commit[:7]}": replace(UPGRADE, case=commit[:7]) for commit in RELEASES},
+    **{f"upgrade-{commit[:7]}": replace(UPGRADE, case=commit[:7]) for commit in TAKEN_OVER},
     "uploads": Area(
         Cost(8, 5.1),
         _in("lab/trio", "uploads uploads_failures"),

@@ -12,7 +12,7 @@ import pytest
 
 from tests.area_choice import BUDGET, can_share, choose, touched
 from tests.areas import ALWAYS, AREAS, GATE, UPGRADE, Cost
-from tests.promises.releases import RELEASES
+from tests.promises.releases import TAKEN_OVER
 from tests.results import Result, append_result, oldest_first, read_results
 from tests.sites import ROOT
 
@@ -147,9 +147,9 @@ def test_a_pull_request_runs_the_gate_and_each_touched_area_the_longest_first(sc
 
 
 @pytest.mark.slow
-def test_each_release_is_taken_over_in_an_area_of_its_own(script):
-    assert [area.case for area in AREAS.values() if area.case] == [commit[:7] for commit in RELEASES]
-    newest = RELEASES[-1][:7]
+def test_each_format_and_the_newest_release_is_taken_over_in_an_area_of_its_own(script):
+    assert [area.case for area in AREAS.values() if area.case] == [commit[:7] for commit in TAKEN_OVER]
+    newest = TAKEN_OVER[-1][:7]
     _, *words = script.lab_tests("upgrade", AREAS[f"upgrade-{newest}"])
     listing = [sys.executable, "-m", "pytest", *words, "--collect-only", "--junitxml=", "-p", "no:cacheprovider"]
     assert re.findall(r"<Function \w+\[(\w+)\]>", subprocess.check_output(listing, cwd=ROOT, text=True)) == [newest]

@@ -14,6 +14,10 @@ ROOT = Path(__file__).parents[2]
 LOCK = "requirements.lock"
 RELEASES = tuple((ROOT / ".last-release").read_text().split())
 """Commits, the oldest first."""
+FIRST_FORMAT, SECOND_FORMAT = RELEASES[:2]
+"""The releases that began a format of stored data: documents without a version, and documents with a version."""
+TAKEN_OVER = (FIRST_FORMAT, SECOND_FORMAT, RELEASES[-1])
+"""The releases whose sites tests/lab/upgrade takes over."""
 
 
 def record_path(commit: str) -> Path:

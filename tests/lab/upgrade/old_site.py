@@ -1,8 +1,10 @@
-"""A site that a release of colonnade has set up with its own code, from its own example."""
+"""A site of three servers that a release of colonnade has set up with its own code, for its own guestbook."""
 
 from __future__ import annotations
 
 import os
+import re
+import shutil
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
@@ -13,20 +15,13 @@ import pytest
 from colonnade import lab
 from colonnade.cli.lab import spec_of
 from tests.lab.connections import complete
-from tests.lab.sites import LabSite, copied
-from tests.promises.releases import RELEASES, check_out, command_of
+from tests.lab.sites import LabSite, copied, renamed
+from tests.promises.releases import FIRST_FORMAT, SECOND_FORMAT, check_out, command_of
 
-BEFORE_0_4 = RELEASES[:3]
-BEFORE_0_5 = RELEASES[:4]
-# Their labs leave out the spec's bucket, and need none of its keys. 0.1.0 had no backups.
-IGNORING_BUCKETS = BEFORE_0_5[1:]
-BUCKET = """
-[backups]
-bucket = "trio-backups"
-endpoint = "s3.example.invalid"
-access_key = "S3_ID"
-secret_key = "S3_KEY"
-"""
+SERVERS = "a 203.0.113.11\nb 203.0.113.12\nc 203.0.113.13\n"
+MIGRATE = 'migrate = "python -m guestbook.migrate"'
+UPLOADS = 'uploads = "media"'
+# The first format has no uploads, and its apps share a cache. The name is that of the later uploads' database.
 SECOND_APP = """
 [apps.uploads]
 path = "files"
@@ -35,35 +30,33 @@ host = "files.example.com"
 workers = 1
 """
 BACKGROUND = """
-[apps.web.processes]
-queue = { command = "sleep infinity", count = 2 }
-port = { command = "python3 -m http.server --bind 127.0.0.1 9777"OVERLAP }
-
 [apps.web.jobs]
 tick = { command = "echo ticks", at = "*:*:0/20" }
+
+[apps.web.processes.queue]
+command = "sleep infinity"
+count = 2
+
+[apps.web.processes.port]
+command = "python3 -m http.server --bind 127.0.0.1 9777"
 """
 
 
 @contextmanager
 def old_site(commit: str, folder: Path) -> Iterator[LabSite]:
-    """With the release's command, and with uploads if it has them. Otherwise with a second app of that name."""
+    """With the release's command. UPGRADE_SPEC=readme gives the newest release the spec of its README."""
     if os.geteuid() != 0:
         pytest.fail("lab tests need root: sudo make test")
     release = check_out(commit, folder / "release")
-    site = replace(copied("trio", folder / "site", examples=release / "examples"), command=command_of(release))
-    if has_command(site, "uploads"):
-        site.spec.write_text(site.spec.read_text().replace("[apps.web]\n", '[apps.web]\nuploads = "media"\n'))
+    site = LabSite(folder / "site/trio/colonnade.toml", command_of(release))
+    if commit in (FIRST_FORMAT, SECOND_FORMAT):
+        _from_example(site, release, has_uploads=commit == SECOND_FORMAT)
     else:
-        (site.spec.parent / "files").mkdir()
-        (site.spec.parent / "files/index.html").write_text("second app\n")
-        site.spec.write_text(site.spec.read_text() + SECOND_APP)
-    overlap = "" if commit in BEFORE_0_4 else ", overlap = false"
-    site.spec.write_text(site.spec.read_text() + BACKGROUND.replace("OVERLAP", overlap))
+        shutil.copytree(release / "examples/guestbook", site.spec.parent, ignore=shutil.ignore_patterns("*.toml"))
+        {"init": _from_init, "readme": _from_readme}[os.environ.get("UPGRADE_SPEC", "init")](site, release)
+        renamed(site.spec)
     # The machines are this version's, so that all tests share one image. Its state files go to a copy of the site.
-    twin = copied("trio", folder / "twin", examples=folder / "site")
-    twin.spec.write_text(site.spec.read_text())
-    if commit in IGNORING_BUCKETS:
-        site.spec.write_text(site.spec.read_text() + BUCKET)
+    twin = LabSite(shutil.copytree(folder / "site", folder / "twin") / "trio/colonnade.toml")
     twin.lab("down")
     try:
         lab.up(replace(spec_of(twin.session), state=site.state), print)
@@ -76,5 +69,29 @@ def old_site(commit: str, folder: Path) -> Iterator[LabSite]:
         twin.lab("down")
 
 
-def has_command(site: LabSite, name: str) -> bool:
-    return site.run(name, "--help", check=False).returncode == 0
+def add_to_table(site: LabSite, table: str, *lines: str) -> None:
+    head, text = f"\n[{table}]\n", site.spec.read_text()
+    assert head in text
+    site.spec.write_text(text.replace(head, head + "".join(f"{line}\n" for line in lines)))
+
+
+def _from_example(site: LabSite, release: Path, *, has_uploads: bool) -> None:
+    copied("trio", site.spec.parents[1], BACKGROUND + ("" if has_uploads else SECOND_APP), release / "examples")
+    if has_uploads:
+        add_to_table(site, "apps.web", UPLOADS)
+    else:
+        (site.spec.parent / "files").mkdir()
+        (site.spec.parent / "files/index.html").write_text("second app\n")
+
+
+def _from_init(site: LabSite, release: Path) -> None:
+    """What `init` writes, with the answer to its question, uploads, processes and a job."""
+    site.run("init", "--servers", "-", "--yes", stdin=SERVERS)
+    site.spec.write_text(site.spec.read_text() + BACKGROUND + "overlap = false\n")
+    add_to_table(site, "apps.web", MIGRATE, UPLOADS)
+
+
+def _from_readme(site: LabSite, release: Path) -> None:
+    """The README's first spec, with the guestbook's names and its migration."""
+    spec = re.findall(r"```toml\n(.*?)```", (release / "README.md").read_text(), flags=re.S)[0]
+    site.spec.write_text(spec.replace('"shop.main:app"', f'"guestbook.main:app", {MIGRATE}').replace("shop", "trio"))

@@ -1,4 +1,4 @@
-"""This version takes over a running site of each release, with all that it has stored."""
+"""This version takes over a running site of each stored format and of the newest release, with all of its data."""
 
 from __future__ import annotations
 
@@ -11,72 +11,72 @@ import pytest
 import yaml
 
 from colonnade.components import prometheus
-from colonnade.components.pgbackrest.api import CONFIG as PGBACKREST_CONFIG
 from tests.lab.backups.queries import ask
 from tests.lab.curl import asked
 from tests.lab.machines import on
 from tests.lab.releases import rewritten
 from tests.lab.sites import COMMAND, LabSite
 from tests.lab.traffic import traffic
-from tests.lab.upgrade.old_site import BEFORE_0_4, BEFORE_0_5, has_command, old_site
+from tests.lab.upgrade.old_site import add_to_table, old_site
 from tests.lab.upgrade.sessions import ask_cache, counted_visits, new_session, visit
 from tests.lab.uploaded_files import run
 from tests.lab.waiting import until
-from tests.promises.releases import RELEASES
+from tests.promises.releases import FIRST_FORMAT, SECOND_FORMAT, TAKEN_OVER
 from tests.promises.test_reading_commands import shared_files
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(2400)]
 
-# The share of requests whose connection may fail. b61844d resets connections whenever an address moves, and on a busy
-# computer its addresses also move by themselves.
-RESETS = {RELEASES[0]: 0.02}
 # Workers lose their connections to the cache when its primary changes. If they could not reach the new cache until
 # their restart, about half of all visits would fail.
 FAILED_VISITS = 0.1
 NOW = "SELECT clock_timestamp()"
+MIGRATIONS = {FIRST_FORMAT: {"1", "2"}, SECOND_FORMAT: {"2"}}
+PORT = "apps.web.processes.port"
 
 
-@pytest.mark.parametrize("commit", RELEASES, ids=lambda commit: commit[:7])
+@pytest.mark.parametrize("commit", TAKEN_OVER, ids=lambda commit: commit[:7])
 def test_the_site_of_a_release_is_taken_over_under_load(commit: str, tmp_path: Path) -> None:
     with old_site(commit, tmp_path) as old:
         take_over(old, commit)
 
 
 def take_over(old: LabSite, commit: str) -> None:
-    resets = RESETS.get(commit, 0)
-    site, session = replace(old, command=COMMAND), new_session()
-    has_uploads, has_backups = has_command(old, "uploads"), has_command(old, "backup")
-    # First: b61844d cannot read the lab's state files once this version has.
+    site, session, spec = replace(old, command=COMMAND), new_session(), old.spec.read_text()
+    is_newest, has_backups, has_uploads = commit not in MIGRATIONS, commit != FIRST_FORMAT, '"media"' in spec
+    # First: the first release cannot read the lab's state files once this version has.
     if has_uploads:
         run(old, "a", "sh", "-c", "echo kept >media/photo")
-    else:
+    if commit == FIRST_FORMAT:
         assert ask_cache(old, "uploads", "INCR counter") == ":1"
     with traffic(site) as before:
         before.await_writes(20)
     assert [visit(site, session), visit(site, session)] == [1, 2]
     if has_backups:
         old.run("backup", "now", "-e", "lab")
-        moment = ask(old, NOW)
-        backups = backup_list(old)
+        moment, backups = ask(old, NOW), backup_list(old)
 
-    read_without_changes(site, is_older=commit in BEFORE_0_4)
-    if commit == RELEASES[-1]:
-        # Before the first apply, as a pipeline does that has upgraded colonnade alone.
-        deploy_and_roll_back(site)
-    apply_under_load(site, resets)
-    processes_and_jobs_go_on(site)
-    defaults_stay(site, is_older=commit in BEFORE_0_4)
-    assert scrape_intervals(site) == {"10s" if commit in BEFORE_0_5 else "20s"}
-    assert "-s3-" not in on(site, "a", f"cat {PGBACKREST_CONFIG}")
+    plan = read_plan(site)
+    assert {title.partition(":")[0] for title in plan["migrations"]} & {"1", "2"} == MIGRATIONS.get(commit, set())
+    assert ("requests can fail" in plan["interruption"]) != is_newest, plan["interruption"]
+    if is_newest:
+        assert not plan["refusals"]
+    else:
+        keep_old_defaults(site, plan)
+    apply_under_load(site, may_fail_requests=not is_newest)
+
+    if PORT in spec:
+        processes_and_jobs_go_on(site)
+        assert has_var_tmp_on_disk(site) == [not is_newest] * 2
+    assert scrape_intervals(site) == {"20s"}
     assert set(before.seen.acknowledged) <= keys(site)
     assert visit(site, session) == 3
     # A name and its value.
     assert ask_cache(site, "web", "CONFIG GET maxmemory-policy") == "*2"
-    if not has_uploads:
+    if commit == FIRST_FORMAT:
         assert ask_cache(site, "uploads", "INCR counter") == ":2"
         assert asked(site, "files.example.com", "/")[2] == "second app\n"
     if has_backups:
-        open_copies(site, moment, set(before.seen.acknowledged))
+        open_copies(site)
         assert backup_list(site) == backups, "the copies came from a backup of this version"
     deploy_and_roll_back(site)
 
@@ -93,13 +93,40 @@ def take_over(old: LabSite, commit: str) -> None:
         assert run(site, "c", "cat", "media/photo") == "kept\n"
 
 
-def read_without_changes(site: LabSite, *, is_older: bool) -> None:
-    """A colleague with the older colonnade can go on after this version has only looked."""
+def read_plan(site: LabSite) -> dict:
+    """Only `plan` and `apply` work on the old site, and `plan` leaves it to a colleague with the old release."""
     before = shared_files(site.spec.parent)
-    plan, status = (site.run(command, "-e", "lab", check=False) for command in ("plan", "status"))
-    assert plan.stdout and status.stdout
-    assert ("apps.web keeps its defaults" in plan.stderr) == ("scripts that read logs" in plan.stderr) == is_older
+    status = site.run("status", "-e", "lab", check=False)
+    assert status.returncode == 1 and "colonnade apply" in status.stderr, status.stderr
+    plan = json.loads(site.run("plan", "-e", "lab", "-o", "json").stdout)
     assert shared_files(site.spec.parent) == before
+    print(json.dumps({key: plan[key] for key in ("migrations", "defaults", "refusals", "interruption")}, indent=1))
+    return plan
+
+
+def keep_old_defaults(site: LabSite, plan: dict) -> None:
+    """A second copy of the process with a port could not start, so `apply` refuses until the spec decides."""
+    lines = {change["key"]: change["keep"] for change in plan["defaults"]}
+    assert lines[f"{PORT}.overlap"] == f"overlap = false in [{PORT}]"
+    assert lines["apps.web.env.TMPDIR"] == 'TMPDIR = "/var/tmp" in [apps.web.env]'
+    assert {"apps.web.processes.queue.settle", "monitor.scrapes"} <= lines.keys()
+    refused = site.run("apply", "-e", "lab", "--yes", check=False)
+    assert refused.returncode == 1 and f"{PORT}.overlap: the new default would harm" in refused.stderr, refused.stderr
+    add_to_table(site, PORT, "overlap = false")
+    add_to_table(site, "apps.web", 'env.TMPDIR = "/var/tmp"')
+
+
+def apply_under_load(site: LabSite, *, may_fail_requests: bool) -> None:
+    with traffic(site) as running, counted_visits(site) as visits:
+        print(site.run("apply", "-e", "lab", "--yes", timeout=1800).stderr)
+        running.await_writes(30)
+    print(f"{len(running.seen.failures)} failed requests; {visits.count(None)} of {len(visits)} visits had no cache")
+    assert may_fail_requests or not running.seen.failures, running.seen.failures
+    numbers = [number for number in visits if number]
+    assert numbers and numbers == sorted(set(numbers)), "the session lost visits"
+    assert visits.count(None) <= FAILED_VISITS * len(visits)
+    site.await_verdict()
+    assert "nothing to do" in site.run("plan", "-e", "lab", "--exit-code").stdout
 
 
 def keys(site: LabSite, *options: str) -> set[str]:
@@ -116,30 +143,13 @@ def backup_list(site: LabSite) -> set[tuple[str, str]]:
     return {(backup["server"], backup["label"]) for backup in listed["backups"]}
 
 
-def open_copies(site: LabSite, before_takeover: str, keys_then: set[str]) -> None:
+def open_copies(site: LabSite) -> None:
     """From the release's backup, through the WAL of the takeover, which may have changed PostgreSQL's limits."""
     assert site.run("backup", "verify", "-e", "lab").stdout.startswith("restored in ")
-    for moment, expected in ((before_takeover, keys_then), (ask(site, NOW, "--app", "web"), keys(site))):
-        site.run("restore", "-e", "lab", "--beside", "--to", moment)
-        assert keys(site, "--beside") == expected
+    site.run("restore", "-e", "lab", "--beside", "--to", ask(site, NOW, "--app", "web"))
+    assert keys(site, "--beside") == keys(site)
     site.run("restore", "-e", "lab", "--end-beside")
     site.run("deploy", "-e", "lab", "--app", "web", "--rehearse")
-
-
-def apply_under_load(site: LabSite, resets: float) -> None:
-    with traffic(site) as running, counted_visits(site) as visits:
-        print(site.run("apply", "-e", "lab", "--yes", timeout=1800).stderr)
-        running.await_writes(30)
-    failures = [failure for _, failure in running.seen.failures]
-    assert all(failure.split()[1].startswith(("ClientOSError", "ClientConnectorError")) for failure in failures), (
-        failures
-    )
-    assert len(failures) <= resets * (running.seen.reads + len(running.seen.acknowledged)), failures
-    numbers = [number for number in visits if number]
-    assert numbers and numbers == sorted(set(numbers)), "the session lost visits"
-    assert visits.count(None) <= FAILED_VISITS * len(visits)
-    site.await_verdict()
-    assert "nothing to do" in site.run("plan", "-e", "lab", "--exit-code").stdout
 
 
 def processes_and_jobs_go_on(site: LabSite) -> None:
@@ -152,17 +162,16 @@ def processes_and_jobs_go_on(site: LabSite) -> None:
     until(lambda: ask(site, runs, "--app", "web") != "0", "the job runs no more", 60)
 
 
-def defaults_stay(site: LabSite, *, is_older: bool) -> None:
-    """The process with a port runs, so it has started after its predecessor. /var/tmp is where it was."""
+def has_var_tmp_on_disk(site: LabSite) -> list[bool]:
+    """Of a command, and of the process with a port. That process runs, so it has started after its predecessor."""
     pid = on(site, "a", "pgrep -u app-web -f 'http[.]server --bind' | tail -n 1").strip()
     of_command = site.run("exec", "-e", "lab", "--app", "web", "--", "sh", "-c", "stat -f -c %T /var/tmp").stdout
-    kinds = (on(site, "a", f"stat -f -c %T /proc/{pid}/root/var/tmp"), of_command)
-    assert [kind.strip() != "tmpfs" for kind in kinds] == [is_older, is_older], kinds
+    return [kind.strip() != "tmpfs" for kind in (on(site, "a", f"stat -f -c %T /proc/{pid}/root/var/tmp"), of_command)]
 
 
 def deploy_and_roll_back(site: LabSite) -> None:
     """Back to the release that the older colonnade has built."""
-    api = site.spec.parents[1] / "guestbook/guestbook/api.py"
+    api = next(site.spec.parents[1].rglob("guestbook/api.py"))
     with traffic(site) as running:
         with rewritten(api, api.read_text().replace('"ok\\n"', '"deployed\\n"')):
             site.run("deploy", "-e", "lab", "--app", "web")

@@ -20,7 +20,7 @@ SELECT 'CREATE ROLE "migration-guard"' WHERE NOT EXISTS (SELECT FROM pg_roles WH
 ALTER ROLE "migration-guard" LOGIN NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION PASSWORD NULL CONNECTION LIMIT 4;
 GRANT pg_read_all_stats, pg_signal_backend TO "migration-guard";
 ALTER ROLE "web" CONNECTION LIMIT 185;
--- Earlier versions set it for sessions too. Now PgBouncer sets it.
+-- PgBouncer sets it, and sessions have no such limit. A restored backup can bring the setting along.
 ALTER ROLE "web" RESET idle_in_transaction_session_timeout;
 -- Only PgBouncer's connections track these, by which `doctor` tells their statements from those of sessions.
 ALTER ROLE "web" SET pg_stat_statements.track_utility = off;
@@ -50,4 +50,4 @@ ALTER ROLE "tunnel-read-only" BYPASSRLS;
 GRANT pg_read_all_data TO "tunnel-read-only";
 GRANT CONNECT ON DATABASE "web" TO "tunnel-read-only";
 \connect postgres
-COMMENT ON DATABASE postgres IS 'colonnade roles 59aee8881a5d90f2';
+COMMENT ON DATABASE postgres IS 'colonnade roles 5707a28e9ef6c930';
