@@ -8,7 +8,7 @@ import pytest
 
 from colonnade.cli.common.habits import follow_as_option
 from colonnade.cli.output.logs import as_document, as_text
-from colonnade.observe.logs import Line
+from colonnade.onhost.lib.log_lines import Line
 
 LINE = Line(datetime(2026, 1, 15, 12, 0, 0, 7000).timestamp(), "web1", "nginx", 6, "hello")
 

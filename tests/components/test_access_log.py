@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.components.nginx.access_log import ACCESS_LOG, PROGRAMS
-from colonnade.observe.logs import Line, parsed
+from colonnade.onhost.lib.log_lines import Line, parsed
 from tests.sites import designed, install_program
 
 
@@ -46,6 +46,10 @@ def log(tmp_path: Path) -> Path:
         ("--lines=4", [20, 30.2, 30, 40]),
         ("--since=@30.1", [30.2, 40]),
         ("--since=@15 --lines=1", [40]),
+        ("--until=@30.1", [10, 20, 30]),
+        ("--until=@25 --lines=1", [20]),
+        ("--until=@35 --lines=3", [20, 30.2, 30]),
+        ("--until=@5 --lines=1", []),
         ("--grep=request-20", [20]),
         ("--grep=request-30 --lines=1", [30]),
         ("--grep=request-10 --lines=2", [10]),

@@ -96,6 +96,9 @@ def test_logs_are_merged_in_the_order_of_time(pair: LabSite) -> None:
     assert {line["server"] for line in only} == {"a"}
     assert "nginx" in {line["unit"] for line in only}
     assert "patroni" not in {line["unit"] for line in only}
+    end = only[len(only) // 2]["time"]
+    earlier = lines(pair, "--role", "web", "--on", "a", "--since", "1d", "--until", end)
+    assert max(line["time"] for line in earlier) == end
 
 
 def test_one_requests_way_is_found_by_its_id(pair: LabSite) -> None:

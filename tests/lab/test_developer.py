@@ -258,6 +258,8 @@ def test_a_developer_reads_the_lines_that_an_operator_reads_for_the_app(team: Te
     assert "LookupError: shop has no such thing" in errors and "500 GET shop.example.com/fail-shop" in errors
     assert errors == site.run("logs", "-e", "lab", "--app", "shop", "--level", "error", "--since", "10min").stdout
     assert "Started colonnade-shop@" in anna.run("logs", "--grep", "Started")
+    assert re.search(r"(?s)Traceback.*LookupError", anna.run("logs", "--grep", "no such thing"))
+    assert "no line of the hour before" in anna.run("logs", "--grep", "no such thing", "--until", "1h")
     request = anna.run("logs", "--request", requests[SHOP])
     assert "LookupError" in request and request == site.run("logs", "-e", "lab", "--request", requests[SHOP]).stdout
     assert "no server has logged it" in anna.run("logs", "--request", requests[BLOG], status=1)

@@ -13,8 +13,8 @@ from colonnade.errors import UserError
 from colonnade.model.app import Job
 from colonnade.model.site import Role
 from colonnade.observe import developer_logs, log_filter
-from colonnade.observe.log_filter import LogFilter
-from colonnade.observe.logs import Selection, command
+from colonnade.observe.logs import Selection, options
+from colonnade.onhost.lib.entry_filter import LogFilter
 from colonnade.onhost.programs.deploy_keys.developer_logs import checked_read, is_own_line
 from tests.sites import designed, example
 
@@ -85,8 +85,11 @@ def test_a_developer_reads_the_servers_that_an_operator_reads_and_they_take_the_
     for name, commands in readers.items():
         granted = developer_grant(site.by_name[name], site.apps[0])["logs"]
         for reader in commands:
-            words = shlex.split(command(reader, lines=5, since=1.5, follow=True, after=after))
-            assert "--follow" in checked_read("web", granted, words[1:]).command
+            words = [*shlex.split(reader.command)[1:], *options(lines=5, since=1.5, until=9, follow=True, after=after)]
+            assert "--follow" in checked_read("web", granted, words).command
+            if reader.has_messages:
+                search = LogFilter("a b=c", 3, ("5", "404"))
+                assert checked_read("web", granted, [*words, *developer_logs.filter_options(search)]).wanted == search
 
 
 def test_a_daemons_unit_needs_an_operator():

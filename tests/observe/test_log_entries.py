@@ -11,10 +11,12 @@ from colonnade.cli.output.logs import writer
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role
 from colonnade.model.suggested_commands import Completion
-from colonnade.observe.log_entries import HOLD, Grouping, grouped, last_entries
-from colonnade.observe.log_filter import LogFilter, is_selected, log_readers, parse_filter
-from colonnade.observe.logs import ERROR, INFO, WARNING, Line, Selection
+from colonnade.observe.log_filter import is_selected, log_readers, parse_filter
+from colonnade.observe.logs import Selection
 from colonnade.observe.request_logs import Period, errors_during, failed_attempts
+from colonnade.onhost.lib.entry_filter import LogFilter
+from colonnade.onhost.lib.log_entries import HOLD, MOST_WAITING, SETTLED, Grouping, grouped, last_entries
+from colonnade.onhost.lib.log_lines import ERROR, INFO, WARNING, Line
 from colonnade.spec import load
 from tests.promises.specs import SITE, write_project
 from tests.sites import design_of, designed
@@ -166,6 +168,17 @@ def test_a_stream_waits_for_the_other_hops_and_repeats_no_request():
     assert [entry.is_repeat for entry in grouping.take(61)] == [True]
 
 
+def test_past_entries_leave_whole_once_the_logs_are_read_beyond_them_and_a_flood_is_not_held():
+    grouping = Grouping()
+    for line in (*printed("first", 1), *printed(python_error())):
+        grouping.add(line)
+    assert [entry.text for entry in grouping.take_settled(10.1)] == ["first"]
+    assert [entry.text for entry in grouping.take_settled(10.1 + SETTLED)] == [python_error()]
+    for line in printed("flood\n" * (MOST_WAITING + 7), 20):
+        grouping.add(line)
+    assert len(grouping.take_settled(20.1)) == 7
+
+
 def test_the_last_lines_cut_no_traceback():
     entries = grouped([*printed("first", 1), *printed(python_error()), *printed("last", 20)])
     assert [entry.text for entry in last_entries(entries, 2)] == [python_error(), "last"]
@@ -213,7 +226,8 @@ def test_the_log_of_an_app_has_the_queries_that_a_database_server_has_ended(tmp_
     design = design_of(load(write_project({**SITE, "servers": servers, "apps": apps}, tmp_path)).site)
 
     def readers(app: str) -> list[str]:
-        return [reader for reader in log_readers(design, Selection(app=app), LogFilter())["a"] if "query" in reader]
+        commands = [reader.command for reader in log_readers(design, Selection(app=app), LogFilter())["a"]]
+        return [command for command in commands if "query" in command]
 
     (reader,) = readers("web")
     assert reader.endswith("--unit=colonnade-overdue-query-watch.service COLONNADE_APP=web")

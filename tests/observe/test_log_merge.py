@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import asyncio
+
 from hypothesis import given
 from hypothesis import strategies as st
 
-from colonnade.observe.log_merge import LogMerge
-from colonnade.observe.logs import Line
+from colonnade.observe.log_merge import LogMerge, merge_ending
+from colonnade.onhost.lib.log_lines import Line
 
 SERVERS = ("a", "b", "c")
 
@@ -19,29 +21,24 @@ def times(merging: LogMerge, now: float) -> list[float]:
     return [line.time for line in merging.ready(now)]
 
 
-@given(st.lists(st.tuples(st.sampled_from(SERVERS), st.integers(0, 20)), max_size=40))
-def test_sources_that_end_come_out_sorted_and_whole(arrivals: list[tuple[str, int]]) -> None:
-    merging, clock, found = LogMerge(SERVERS, None), dict.fromkeys(SERVERS, 0), list[float]()
-    for server, step in arrivals:
-        clock[server] += step
-        merging.add(server, line(server, clock[server]), 0)
-        found += times(merging, 0)
-    for server in SERVERS:
-        merging.end(server)
-        found += times(merging, 0)
-    assert found == sorted(found)
-    assert len(found) == len(arrivals)
-    assert merging.ended
+@given(st.lists(st.lists(st.lists(st.integers(0, 20), max_size=3), max_size=8), max_size=3))
+def test_sources_that_end_come_out_sorted_and_whole_and_are_not_read_ahead(logs: list[list[list[int]]]) -> None:
+    sent, merged = list[float](), list[float]()
 
+    async def source(batches: list[list[int]]):
+        clock = 0
+        for steps in batches:
+            batch = [line("a", clock := clock + step) for step in steps]
+            sent.extend(line.time for line in batch)
+            yield batch
 
-def test_a_line_waits_for_a_source_that_has_said_nothing() -> None:
-    merging = LogMerge(("a", "b"), None)
-    merging.add("a", line("a", 2), 0)
-    assert times(merging, 1000) == []
-    merging.add("b", line("b", 1), 1000)
-    assert times(merging, 1000) == [1]
-    merging.end("b")
-    assert times(merging, 1000) == [2]
+    async def merge() -> None:
+        async for lines, _ in merge_ending([source(batches) for batches in logs]):
+            merged.extend(line.time for line in lines)
+            assert len(sent) - len(merged) <= 3 * len(logs)
+
+    asyncio.run(merge())
+    assert merged == sorted(sent)
 
 
 def test_a_stream_waits_no_longer_than_its_patience() -> None:
@@ -51,7 +48,6 @@ def test_a_stream_waits_no_longer_than_its_patience() -> None:
     assert merging.waits
     assert times(merging, 10.5) == [2]
     assert not merging.waits
-    assert not merging.ended
 
 
 def test_a_server_that_is_back_is_waited_for_again() -> None:

@@ -10,7 +10,8 @@ from fnmatch import fnmatch
 import pytest
 
 from colonnade.model.site import Role
-from colonnade.observe.logs import Line, Selection, command, file_readers, journal_reader, parsed, selected_servers
+from colonnade.observe.logs import Selection, file_readers, journal_reader, options, selected_servers
+from colonnade.onhost.lib.log_lines import Line, parsed
 from tests.sites import designed
 
 NOON = datetime(2026, 1, 15, 12, 0, 0)
@@ -18,6 +19,10 @@ NOON = datetime(2026, 1, 15, 12, 0, 0)
 
 def asked(**wanted: object) -> dict[str, tuple[str, ...]]:
     return selected_servers(designed("guestbook"), Selection(**wanted))  # type: ignore[arg-type]
+
+
+def command(reader: str, **selected) -> str:
+    return f"{reader} {shlex.join(options(**selected))}"
 
 
 def test_all_that_the_site_runs() -> None:

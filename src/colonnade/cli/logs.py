@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+import math
 import os
+import stat
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Coroutine
 from contextlib import aclosing
 from dataclasses import replace
 from time import monotonic
@@ -24,11 +26,11 @@ from colonnade.cli.output.logs import Writer, writer
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role, Site
 from colonnade.observe import developer_logs
-from colonnade.observe.log_entries import Entry, Grouping, grouped, last_entries
 from colonnade.observe.log_filter import is_selected, log_readers, parse_filter
-from colonnade.observe.log_stream import LogQuery, merged_lines
+from colonnade.observe.log_stream import LogQuery, new_lines, past_lines
 from colonnade.observe.logs import Selection
-from colonnade.remote.clock import Ago
+from colonnade.onhost.lib.log_entries import Entry, Grouping, last_entries
+from colonnade.remote.clock import Ago, Moment
 
 # About two screens.
 LINES = 100
@@ -67,6 +69,7 @@ StatusOption = Annotated[
 SinceOption = Annotated[
     str | None, typer.Option("--since", metavar="TIME", help="10min, 2h, 1d or a time, like 2026-11-26 06:30")
 ]
+UntilOption = Annotated[str | None, typer.Option("--until", metavar="TIME", help="no later lines; as for --since")]
 LinesOption = Annotated[int | None, typer.Option("-n", "--lines", min=0, help="only the last lines")]
 FollowOption = Annotated[
     bool, typer.Option("--follow", "--tail", help="print new lines until Ctrl-C; so does -f without a file")
@@ -85,6 +88,7 @@ def logs(
     level: LevelOption = None,
     status: StatusOption = None,
     since: SinceOption = None,
+    until: UntilOption = None,
     lines: LinesOption = None,
     follow: FollowOption = False,
     request: RequestOption = None,
@@ -94,6 +98,14 @@ def logs(
 ) -> None:
     """Merge the logs of all servers, sorted by time. Filters search the last hour, unless --since says otherwise."""
     wanted = parse_filter(grep, level, status or [])
+    if until and follow:
+        raise UserError("--until", "a stream has no end", "leave out --follow", exit_code=Exit.USAGE)
+    begin = parse_moment("--since", since) if since else None
+    end = parse_moment("--until", until) if until else None
+    if begin is not None and end is not None and _local_time(begin) > _local_time(end):
+        raise UserError("--until", f"{until} is before --since {since}", "swap the two times", exit_code=Exit.USAGE)
+    if begin is None and (wanted or request):
+        begin = end - BACK if isinstance(end, float) else Ago(BACK + (end.seconds if end else 0))
     developer = own_developer(file, environment, app)
     session = developer or open_session(file, environment)
     site, access, own_app = session.site, session.site.access, ""
@@ -101,9 +113,6 @@ def logs(
         chosen = developer.app_of_units(app, unit or ())
         app, access, own_app = chosen.name, developer.access(chosen), chosen.name
     write = writer(output, list(site.by_name), completion())
-    begin = parse_moment("--since", since) if since else None
-    if begin is None and (wanted or request):
-        begin = Ago(BACK)
     if request:
         # Here, not above: only this way needs what a trace needs.
         from colonnade.cli.logs_of_request import print_request
@@ -118,22 +127,24 @@ def logs(
         readers = log_readers(session.known_design(), selection, wanted)
     else:
         readers = developer_logs.log_readers(site, selected_app(site, own_app), selection, wanted)
-    query = LogQuery(readers, access, None if wanted else lines, begin, follow, log)
+    query = LogQuery(readers, access, wanted, None if wanted else lines, begin, end, log)
 
     def is_shown(entry: Entry) -> bool:
         return is_selected(entry, selection) and wanted.accepts(entry)
 
     async def print_logs() -> None:
         grouping = Grouping()
-        entries = [entry for entry in await _past(site, query, grouping) if is_shown(entry)]
-        write(last_entries(entries, lines), lines)
+        has_printed = await _print_past(site, query, grouping, is_shown, write, lines)
         if follow:
             await _follow(site, query, grouping, is_shown, write)
-        elif wanted and not entries:
-            log("no line matches" if since else "no line of the last hour matches; --since 1d looks further back")
+        elif len(query.failures) == len(readers):
+            raise next(iter(query.failures.values()))
+        elif wanted and not has_printed:
+            hour = "the hour before --until" if until else "the last hour"
+            log("no line matches" if since else f"no line of {hour} matches; --since 1d looks further back")
 
     try:
-        asyncio.run(print_logs())
+        asyncio.run(_while_output_is_read(print_logs()))
     except BrokenPipeError:
         # `| head` has seen enough; what Python would still flush at its end goes nowhere.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
@@ -142,16 +153,45 @@ def logs(
         raise SystemExit(Exit.INTERRUPTED) from None
 
 
-async def _past(site: Site, query: LogQuery, grouping: Grouping) -> list[Entry]:
-    """Returns the entries that the servers have logged so far."""
-    past = replace(query, follow=False, lines=None if query.lines is None else query.lines + MARGIN)
-    try:
-        return grouped([line async for line in merged_lines(past, site.by_name)], grouping)
-    except UserError:
-        # A stream waits for the servers, which are reported already.
-        if query.follow:
-            return []
-        raise
+def _local_time(moment: Moment) -> float:
+    return moment.made - moment.seconds if isinstance(moment, Ago) else moment
+
+
+async def _while_output_is_read(work: Coroutine[None, None, None]) -> None:
+    """Runs the work. Raises BrokenPipeError when the reader of a pipe ends, also while there is nothing to print."""
+    loop, task, output = asyncio.get_running_loop(), asyncio.create_task(work), sys.stdout.fileno()
+
+    def end() -> None:
+        loop.remove_reader(output)
+        task.cancel()
+
+    # The writing end of a pipe counts as readable once the other end is closed.
+    if stat.S_ISFIFO(os.fstat(output).st_mode) and sys.platform == "linux":
+        loop.add_reader(output, end)
+    await asyncio.wait([task])
+    if task.cancelled():
+        raise BrokenPipeError
+    task.result()
+
+
+async def _print_past(
+    site: Site, query: LogQuery, grouping: Grouping, is_shown: Callable[[Entry], bool], write: Writer, lines: int | None
+) -> bool:
+    """Writes what the servers have logged so far, or its last so many lines. Returns whether there was any."""
+    past = replace(query, lines=None if query.lines is None else query.lines + MARGIN)
+    kept, has_printed = list[Entry](), False
+    async with aclosing(past_lines(past, site.by_name)) as batches:
+        async for batch, read_until in batches:
+            for line in batch:
+                grouping.add(line)
+            kept += filter(is_shown, grouping.take_settled(read_until))
+            has_printed = has_printed or bool(kept)
+            if lines is None or read_until == math.inf:
+                write(last_entries(kept, lines), lines)
+                kept = []
+            elif len(kept) > 2 * lines:
+                kept = [*last_entries(kept, lines)]
+    return has_printed
 
 
 async def _follow(
@@ -161,7 +201,7 @@ async def _follow(
 
     async def read() -> None:
         """Adds each new line of the servers' logs to `grouping`."""
-        async with aclosing(merged_lines(query, site.by_name)) as stream:
+        async with aclosing(new_lines(query, site.by_name)) as stream:
             async for line in stream:
                 grouping.add(line, monotonic())
 

@@ -8,10 +8,12 @@ from collections.abc import Iterable
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.site import Role, Server, Site
-from colonnade.observe.log_filter import NO_SUCH_LOGS, LogFilter, adds_requests
-from colonnade.observe.logs import Selection, app_patterns, parsed, require_known
+from colonnade.observe.log_filter import NO_SUCH_LOGS, adds_requests
+from colonnade.observe.logs import Reader, Selection, app_patterns, require_known
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.developer_keys import LOGS
+from colonnade.onhost.lib.entry_filter import LogFilter
+from colonnade.onhost.lib.log_lines import parsed
 from colonnade.onhost.programs.deploy_keys.developer_logs import (
     ACCESS,
     QUERIES,
@@ -23,7 +25,7 @@ from colonnade.onhost.programs.deploy_keys.developer_logs import (
 from colonnade.remote.connection import Remote
 
 
-def log_readers(site: Site, app: App, selection: Selection, wanted: LogFilter) -> dict[str, list[str]]:
+def log_readers(site: Site, app: App, selection: Selection, wanted: LogFilter) -> dict[str, list[Reader]]:
     """Returns by server the commands that print what `logs --app` shows an operator."""
     require_known(site, selection)
     _require_own_units(app, selection.units)
@@ -36,6 +38,12 @@ def log_readers(site: Site, app: App, selection: Selection, wanted: LogFilter) -
 
 def unit_reader(units: Iterable[str]) -> str:
     return _reader(UNITS, *(f"--unit={unit}" for unit in units))
+
+
+def filter_options(wanted: LogFilter) -> list[str]:
+    """Returns the options with which a server searches the lines of the app's units."""
+    priority = [] if wanted.priority is None else [f"--priority={wanted.priority}"]
+    return [f"--text={wanted.text}", *priority, *(f"--status={status}" for status in wanted.statuses)]
 
 
 def request_search(app: str, request_id: str, since: float) -> str:
@@ -54,16 +62,16 @@ async def request_messages(remote: Remote, request_id: str, since: float) -> lis
     return messages
 
 
-def _readers(server: Server, app: App, selection: Selection, wanted: LogFilter) -> Iterable[str]:
+def _readers(server: Server, app: App, selection: Selection, wanted: LogFilter) -> Iterable[Reader]:
     """Yields the commands for one server."""
     if server.has(Role.APP) and server.has(selection.role or Role.APP):
-        yield unit_reader(selection.units or app_patterns(app.name))
+        yield Reader(unit_reader(selection.units or app_patterns(app.name)), has_messages=True)
     if not adds_requests(selection):
         return
     for source in _request_logs(server):
-        yield _reader(source, f"--grep={wanted.in_access_log}") if source == ACCESS else _reader(source)
+        yield Reader(_reader(source, f"--grep={wanted.in_access_log}") if source == ACCESS else _reader(source))
     if app.limit_requests and server.has(Role.DB):
-        yield _reader(QUERIES)
+        yield Reader(_reader(QUERIES))
 
 
 def _search_options(request_id: str, since: float) -> tuple[str, str]:

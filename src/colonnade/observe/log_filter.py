@@ -3,60 +3,19 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
-from os.path import commonprefix
 
 from colonnade.components.databases.api import QUERY_WATCH
 from colonnade.errors import Exit, UserError
 from colonnade.model.design import Design
 from colonnade.model.site import Role, Server
-from colonnade.observe.log_entries import Entry
-from colonnade.observe.log_requests import logged_word
-from colonnade.observe.logs import (
-    BALANCER,
-    ERROR,
-    LOCAL_PROXY,
-    WARNING,
-    WEB_SERVER,
-    Selection,
-    file_readers,
-    journal_reader,
-    selected_servers,
-)
+from colonnade.observe.logs import Reader, Selection, file_readers, journal_reader, selected_servers
+from colonnade.onhost.lib.entry_filter import LogFilter
 from colonnade.onhost.lib.journal import APP_FIELD
+from colonnade.onhost.lib.log_entries import Entry
+from colonnade.onhost.lib.log_lines import BALANCER, ERROR, LOCAL_PROXY, WARNING, WEB_SERVER
 
 LEVELS = {"error": ERROR, "warning": WARNING, "warn": WARNING, "info": 7}
 NO_SUCH_LOGS = "no server has such logs"
-
-
-@dataclass(frozen=True, slots=True)
-class LogFilter:
-    """An entry must meet every condition that is set."""
-
-    text: str = ""
-    priority: int | None = None
-    """This priority, or a more severe one."""
-    statuses: tuple[str, ...] = ()
-    """The first digits of a request's status: `5`, `404`."""
-
-    def __bool__(self) -> bool:
-        return bool(self.text or self.statuses) or self.priority is not None
-
-    def accepts(self, entry: Entry) -> bool:
-        if self.priority is not None and entry.priority > self.priority:
-            return False
-        if self.statuses and not _has_status(entry, self.statuses):
-            return False
-        return not self.text or self.text in entry.text or any(self.text in line.message for line in entry.lines)
-
-    @property
-    def in_access_log(self) -> str:
-        """Returns a text that the access log has for every accepted request, so that servers send only those."""
-        if self.priority is not None and self.priority <= WARNING:
-            return '"status":5'
-        if digits := commonprefix(self.statuses):  # noqa: RUF071  digits, not paths
-            return f'"status":{digits}'
-        return logged_word(self.text)
 
 
 def parse_filter(text: str | None, level: str | None, statuses: list[str]) -> LogFilter:
@@ -79,16 +38,17 @@ def is_selected(entry: Entry, selection: Selection) -> bool:
     return request is not None and request.app == selection.app
 
 
-def log_readers(design: Design, selection: Selection, wanted: LogFilter) -> dict[str, list[str]]:
+def log_readers(design: Design, selection: Selection, wanted: LogFilter) -> dict[str, list[Reader]]:
     """Returns by server the commands that print its logs. Raises UserError if no server has such logs."""
     units_on, readers = selected_servers(design, selection), {}
     for name, server in design.layout.site.by_name.items():
         commands = []
         if units := units_on.get(name):
-            commands += [journal_reader(units), *file_readers(server, units, wanted.in_access_log)]
+            commands.append(Reader(journal_reader(units), has_messages=True))
+            commands += map(Reader, file_readers(server, units, wanted.in_access_log))
         if adds_requests(selection) and name in (selection.servers or (name,)):
-            commands += _request_readers(server, wanted.in_access_log or f'"app":"{selection.app}"')
-            commands += _ended_query_readers(design, server, selection)
+            commands += map(Reader, _request_readers(server, wanted.in_access_log or f'"app":"{selection.app}"'))
+            commands += map(Reader, _ended_query_readers(design, server, selection))
         if commands:
             readers[name] = commands
     if not readers:
@@ -112,9 +72,3 @@ def _ended_query_readers(design: Design, server: Server, selection: Selection) -
     if not is_watched or not server.has(Role.DB):
         return []
     return [f"{journal_reader([QUERY_WATCH])} {APP_FIELD}={selection.app}"]
-
-
-def _has_status(entry: Entry, statuses: tuple[str, ...]) -> bool:
-    # A local proxy's line has no method. The web server may have asked another worker after that line.
-    request = entry.request
-    return request is not None and bool(request.method) and str(request.status).startswith(statuses)

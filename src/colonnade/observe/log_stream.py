@@ -3,26 +3,35 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, Callable, Mapping, Sequence
-from contextlib import aclosing, suppress
+import math
+import shlex
+from collections.abc import AsyncGenerator, Callable, Collection, Mapping, Sequence
+from contextlib import AsyncExitStack, aclosing, suppress
 from dataclasses import dataclass, field
 from time import monotonic
 from typing import NamedTuple
 
 from colonnade.errors import UserError
 from colonnade.model.site import Access, Server
-from colonnade.observe.log_merge import LogMerge
-from colonnade.observe.logs import Line, command, parsed
+from colonnade.observe.developer_logs import filter_options
+from colonnade.observe.log_merge import LogMerge, merge_ending
+from colonnade.observe.logs import Reader, options
+from colonnade.onhost.lib.entry_filter import LogFilter
+from colonnade.onhost.lib.log_lines import Line, parsed
 from colonnade.onhost.lib.time_limit import wait_at_most
+from colonnade.onhost.steps.search_journal import search_journal
+from colonnade.remote.agent import COMMAND, payload
 from colonnade.remote.clock import Moment, server_time
-from colonnade.remote.connection import Remote, connect
+from colonnade.remote.connection import KeyRemote, Remote, connect
 
 # A line needs milliseconds from a daemon to here; servers whose clocks agree by chrony are in order within this.
 PATIENCE = 0.5
+# Seconds for which output waits for a login, beyond twice the time that the other logins took.
+LATE_LOGIN = 1.0
 # A server that boots is asked this often.
 RETRY = 2.0
-# Lines read ahead; beyond that the servers wait for the reader.
-AHEAD = 1000
+# Batches of lines that a stream reads ahead; beyond that the servers wait for the reader.
+AHEAD = 10
 # journalctl's word for units that have not written anything yet.
 NOTHING = "No data available"
 
@@ -31,122 +40,159 @@ class Log(NamedTuple):
     """The journal of a server, or one of its log files."""
 
     server: str
-    reader: str
+    reader: Reader
 
 
-Queue = asyncio.Queue[tuple[Log, Line | None]]
+class Connected(NamedTuple):
+    """A server that has answered, and the query's times by its clock."""
+
+    remote: Remote
+    since: float | None
+    until: float | None
+
+
+Queue = asyncio.Queue[tuple[Log, list[Line] | None]]
 """None: the log has no more lines for now."""
 
 
 @dataclass(frozen=True)
 class LogQuery:
-    """Which logs of which servers, from when on. `log` reports servers that do not answer.
+    """Which logs of which servers, and which of their lines. `log` reports servers that do not answer.
 
-    A copy made by `replace` shares `cursors` and `problems`, so it goes on after the last line of this query.
+    A copy made by `replace` shares `cursors` and `failures`, so it goes on after the last line of this query.
     """
 
-    readers: Mapping[str, Sequence[str]]
+    readers: Mapping[str, Sequence[Reader]]
     """By server."""
     access: Access
+    wanted: LogFilter
     lines: int | None
     since: Moment | None
-    follow: bool
+    until: Moment | None
     log: Callable[[str], None]
     cursors: dict[Log, str] = field(default_factory=dict)
-    problems: dict[str, str] = field(default_factory=dict)
+    failures: dict[str, UserError] = field(default_factory=dict)
     """By server: what was last reported."""
 
-    def command(self, log: Log, since: float | None) -> str:
-        """Returns the command that reads the log, from its last cursor if it has one.
+    def logs(self, server: str) -> list[Log]:
+        return [Log(server, reader) for reader in self.readers[server]]
 
-        `since` is by the clock of the log's server.
-        """
-        after = self.cursors.get(log, "")
-        return command(log.reader, lines=self.lines, since=since, follow=self.follow, after=after)
-
-
-@dataclass
-class Source:
-    """One server's part of the stream: the lines of its journal and its log files go into the queue."""
-
-    tail: LogQuery
-    server: Server
-    queue: Queue
-    failure: UserError | None = field(default=None, init=False)
-
-    @property
-    def logs(self) -> list[Log]:
-        """Returns the logs that are read on this server."""
-        return [Log(self.server.name, reader) for reader in self.tail.readers[self.server.name]]
-
-    async def run(self) -> None:
-        """Reads the server's logs. While following, it reconnects after each end."""
-        await self._connect_and_read()
-        while self.tail.follow:
-            await asyncio.sleep(RETRY)
-            await self._connect_and_read()
-
-    async def _connect_and_read(self) -> None:
-        """Connects, reads all logs of the server into the queue, and marks the end of each."""
+    async def log_in(self, server: Server, stack: AsyncExitStack) -> Connected | None:
+        """Connects until the stack ends. Reports a failure, and returns None then."""
         try:
-            async with connect(self.server, self.tail.access) as remote:
-                if self.tail.problems.pop(self.server.name, None):
-                    self.tail.log(f"{self.server.name}: answers again")
-                since = None if self.tail.since is None else await server_time(remote, self.tail.since)
-                await asyncio.gather(*(self._read(remote, log, since) for log in self.logs))
+            remote = await stack.enter_async_context(connect(server, self.access))
+            since, until = [None if it is None else await server_time(remote, it) for it in (self.since, self.until)]
         except UserError as error:
-            self._report(error)
-        for log in self.logs:
-            await self.queue.put((log, None))
+            self._report(server.name, error)
+            return None
+        if self.failures.pop(server.name, None):
+            self.log(f"{server.name}: answers again")
+        return Connected(remote, since, until)
 
-    async def _read(self, remote: Remote, log: Log, since: float | None) -> None:
-        """Puts the lines of one log into the queue, and remembers its cursor."""
+    async def read(self, server: Connected, log: Log, *, follow: bool) -> AsyncGenerator[list[Line], None]:
+        """Yields the log's lines after its last cursor, and reports a failure."""
+        after = self.cursors.get(log, "")
+        words = options(lines=self.lines, since=server.since, until=server.until, follow=follow, after=after)
+        command, stdin, wanted = f"{log.reader.command} {shlex.join(words)}", b"", self.wanted
+        if wanted and log.reader.has_messages and not follow:
+            if isinstance(server.remote, KeyRemote):
+                command += f" {shlex.join(filter_options(wanted))}"
+            else:
+                stdin = payload(search_journal, shlex.split(command), wanted.text, wanted.priority, wanted.statuses)
+                command = COMMAND
         try:
-            async with aclosing(remote.lines(self.tail.command(log, since))) as lines:
-                async for raw in lines:
-                    if line := parsed(self.server.name, raw):
-                        self.tail.cursors[log] = line.cursor
-                        await self.queue.put((log, line))
+            async with aclosing(server.remote.lines(command, stdin)) as batches:
+                async for batch in batches:
+                    lines = [line for raw in batch if (line := parsed(log.server, raw))]
+                    if lines and lines[-1].cursor:
+                        self.cursors[log] = lines[-1].cursor
+                    yield lines
         except UserError as error:
             if NOTHING not in error.problem:
-                self._report(error)
+                self._report(log.server, error)
 
-    def _report(self, error: UserError) -> None:
+    def _report(self, server: str, error: UserError) -> None:
         """Records the server's failure, and logs it unless it is the same as last time."""
-        self.failure = error
-        if error.problem != self.tail.problems.get(self.server.name):
-            self.tail.log(f"{error.where}: {error.problem}")
-        self.tail.problems[self.server.name] = error.problem
+        if server not in self.failures or error.problem != self.failures[server].problem:
+            self.log(f"{error.where}: {error.problem}")
+        self.failures[server] = error
 
 
-async def merged_lines(tail: LogQuery, servers: Mapping[str, Server]) -> AsyncGenerator[Line, None]:
-    """Yields the servers' lines in order of time, until the last log ends, or forever while following.
+async def past_lines(query: LogQuery, servers: Mapping[str, Server]) -> AsyncGenerator[tuple[list[Line], float], None]:
+    """Yields what the servers have logged so far, as `merge_ending` does. The time is infinite after a round's end.
 
-    Raises UserError if no server answers at all.
+    Servers whose logins are late get a second round, so that a lost server holds up no line of the others.
     """
+    async with AsyncExitStack() as stack:
+        logins = {asyncio.create_task(query.log_in(servers[name], stack)): name for name in query.readers}
+        stack.push_async_callback(_cancel, logins)
+        late = await _late_logins(logins)
+        for is_late in (False, True):
+            connected = [server for login in logins if (login in late) == is_late and (server := await login)]
+            if is_late and connected:
+                names = ", ".join(server.remote.server.name for server in connected)
+                query.log(f"{names}: answered late, so these lines follow those of the other servers")
+            logs = ((server, log) for server in connected for log in query.logs(server.remote.server.name))
+            sources = [query.read(server, log, follow=False) for server, log in logs]
+            for source in sources:
+                stack.push_async_callback(source.aclose)
+            async for batch in merge_ending(sources):
+                yield batch
+
+
+async def _late_logins(logins: Collection[asyncio.Task[Connected | None]]) -> set[asyncio.Task[Connected | None]]:
+    """Waits for the logins, and returns those that take much longer than the others."""
+    pending, started, deadline = set(logins), monotonic(), math.inf
+    while pending and (left := deadline - monotonic()) > 0:
+        timeout = None if left == math.inf else left
+        done, pending = await asyncio.wait(pending, timeout=timeout, return_when=asyncio.FIRST_COMPLETED)
+        if any(login.result() for login in done):
+            deadline = started + 2 * (monotonic() - started) + LATE_LOGIN
+    return pending
+
+
+async def new_lines(query: LogQuery, servers: Mapping[str, Server]) -> AsyncGenerator[Line, None]:
+    """Follows the logs for ever, and yields their lines in order of time."""
     queue: Queue = asyncio.Queue(AHEAD)
-    sources = [Source(tail, servers[name], queue) for name in tail.readers]
-    tasks = [asyncio.create_task(source.run()) for source in sources]
+    tasks = [asyncio.create_task(_follow_server(query, servers[name], queue)) for name in query.readers]
     try:
-        merging = LogMerge((log for source in sources for log in source.logs), PATIENCE if tail.follow else None)
-        while tail.follow or not merging.ended:
+        merging = LogMerge((log for name in query.readers for log in query.logs(name)), PATIENCE)
+        while True:
             await _take(queue, merging)
             for line in merging.ready(monotonic()):
                 yield line
     finally:
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
-    failures = [source.failure for source in sources if source.failure]
-    if len(failures) == len(sources):
-        raise failures[0]
+        await _cancel(tasks)
+
+
+async def _follow_server(query: LogQuery, server: Server, queue: Queue) -> None:
+    """Puts the lines of the server's logs into the queue, and connects again after each end."""
+
+    async def follow(connected: Connected, log: Log) -> None:
+        async with aclosing(query.read(connected, log, follow=True)) as batches:
+            async for lines in batches:
+                await queue.put((log, lines))
+
+    while True:
+        async with AsyncExitStack() as stack:
+            if connected := await query.log_in(server, stack):
+                await asyncio.gather(*(follow(connected, log) for log in query.logs(server.name)))
+        for log in query.logs(server.name):
+            await queue.put((log, None))
+        await asyncio.sleep(RETRY)
 
 
 async def _take(queue: Queue, merging: LogMerge) -> None:
     """Moves what has arrived into the merge. It waits no longer than lines may be held back."""
     with suppress(TimeoutError):
-        log, line = await wait_at_most(queue.get(), PATIENCE if merging.waits else None)
-        if line:
-            merging.add(log, line, monotonic())
-        else:
+        log, lines = await wait_at_most(queue.get(), PATIENCE if merging.waits else None)
+        if lines is None:
             merging.end(log)
+        for line in lines or ():
+            merging.add(log, line, monotonic())
+
+
+async def _cancel(tasks: Collection[asyncio.Task[object]]) -> None:
+    for task in tasks:
+        task.cancel()
+    await asyncio.gather(*tasks, return_exceptions=True)

@@ -1,13 +1,12 @@
-"""Which journals to ask for which lines, and what a line says. Pure."""
+"""Which journals to ask for which lines. Pure."""
 
 from __future__ import annotations
 
-import json
-import re
 import shlex
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 from fnmatch import fnmatch
+from typing import NamedTuple
 
 from colonnade.components import discover
 from colonnade.errors import Exit, UserError
@@ -17,11 +16,6 @@ from colonnade.model.site import Role, Server, Site
 from colonnade.onhost.lib.journal import journal_words
 from colonnade.onhost.lib.unit_names import AppUnit
 
-# Priorities, as syslog has them.
-ERROR, WARNING, INFO = 3, 4, 6
-COLOURS = re.compile(r"\x1b\[[0-9;]*m")
-# The units that log requests.
-BALANCER, WEB_SERVER, LOCAL_PROXY = "haproxy", "nginx", "colonnade-endpoints"
 # Until its next apply, a site of an older colonnade has these lines in the journal.
 IF_INSTALLED = '[ ! -x "$0" ] || exec "$0" "$@"'
 
@@ -37,26 +31,12 @@ class Selection:
     servers: tuple[str, ...] = ()
 
 
-@dataclass(frozen=True, slots=True)
-class Line:
-    """One entry of a server's journal."""
+class Reader(NamedTuple):
+    """The command that prints one log of a server, and takes the options of journalctl."""
 
-    time: float
-    """Seconds since 1970, by that server's clock."""
-    server: str
-    unit: str
-    priority: int
-    """As syslog has it: 0 emergency … 3 error, 4 warning, 6 information, 7 debug."""
-    message: str
-    cursor: str = ""
-    """Where to go on reading after this line."""
-    process: str = ""
-    """The ID of the process that wrote it."""
-
-    @property
-    def plain(self) -> str:
-        """Returns the message without its colours."""
-        return COLOURS.sub("", self.message)
+    command: str
+    has_messages: bool = False
+    """Whether the server can search the log. All others have requests, which only several servers' lines describe."""
 
 
 def selected_servers(design: Design, selection: Selection) -> dict[str, tuple[str, ...]]:
@@ -120,43 +100,19 @@ def file_readers(server: Server, units: Collection[str], text: str = "") -> list
     ]
 
 
-def command(reader: str, *, lines: int | None, since: float | None, follow: bool, after: str = "") -> str:
-    """Returns the reader's command with the options that select its lines."""
+def options(
+    *, lines: int | None, since: float | None, follow: bool, after: str = "", until: float | None = None
+) -> list[str]:
+    """Returns the options of a reader that select its lines."""
     words = []
     if after:
         words.append(f"--after-cursor={after}")
     elif since is not None:
         words.append(f"--since=@{since:.6f}")
+    if until is not None:
+        words.append(f"--until=@{until:.6f}")
     if lines is not None and not after:
         words.append(f"--lines={lines}")
     if follow:
         words += ["--follow"] if lines is not None and not after else ["--follow", "--no-tail"]
-    return " ".join([reader, *map(shlex.quote, words)])
-
-
-def parsed(server: str, raw: bytes) -> Line | None:
-    """Parses a line of journalctl's JSON. Returns None if it is no JSON."""
-    try:
-        entry = json.loads(raw)
-    except ValueError:
-        return None
-    unit = entry.get("UNIT") or entry.get("_SYSTEMD_UNIT") or entry.get("SYSLOG_IDENTIFIER") or ""
-    return Line(
-        time=int(entry["__REALTIME_TIMESTAMP"]) / 1e6,
-        server=server,
-        unit=str(unit).removesuffix(".service"),
-        priority=int(entry.get("PRIORITY", INFO)),
-        message=_text(entry.get("MESSAGE")),
-        cursor=str(entry["__CURSOR"]),
-        process=str(entry.get("_PID", "")),
-    )
-
-
-def _text(message: object) -> str:
-    """Returns a journal's message as text.
-
-    journalctl writes what is not UTF-8 as a list of bytes, and what is too long as null.
-    """
-    if isinstance(message, list):
-        return bytes(message).decode(errors="replace")
-    return "" if message is None else str(message)
+    return words

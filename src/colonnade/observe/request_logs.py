@@ -10,12 +10,13 @@ from typing import NamedTuple
 
 from colonnade.model.site import Role, Site
 from colonnade.observe import developer_logs
-from colonnade.observe.log_entries import Entry, grouped
-from colonnade.observe.log_requests import Record, Request, merged_request, worker_of
-from colonnade.observe.logs import WARNING, Line, journal_reader, parsed
+from colonnade.observe.logs import journal_reader
 from colonnade.observe.trace import Hop, hops, records
 from colonnade.observe.trace import parsed as documents
 from colonnade.onhost.lib.journal import FIELDS
+from colonnade.onhost.lib.log_entries import Entry, grouped
+from colonnade.onhost.lib.log_lines import WARNING, Line, parsed
+from colonnade.onhost.lib.log_requests import Record, Request, merged_request, worker_of
 from colonnade.onhost.lib.unit_names import AppUnit
 from colonnade.remote.clock import Moment, server_time
 from colonnade.remote.connection import KeyRemote, Remote

@@ -18,7 +18,8 @@ from colonnade.errors import UserError
 from colonnade.model.site import Role, Server, Site
 from colonnade.observe import developer_logs, logs
 from colonnade.observe.https import Answer, get
-from colonnade.observe.log_requests import CACHE
+from colonnade.onhost.lib.log_lines import parsed as parsed_line
+from colonnade.onhost.lib.log_requests import CACHE
 from colonnade.remote.clock import Ago, Moment, server_time
 from colonnade.remote.connection import KeyRemote, Remote
 from colonnade.remote.fleet import Fleet
@@ -128,7 +129,7 @@ async def _request_messages(remote: Remote, request_id: str, since: float) -> li
     messages = [(await remote.run(search(server, request_id, since))).text]
     for reader in logs.file_readers(server, ("*",)):
         _, output, _ = await remote.run(f"{reader} --since=@{since:.3f} --grep={request_id}")
-        messages += [line.message for raw in output.splitlines() if (line := logs.parsed(server.name, raw))]
+        messages += [line.message for raw in output.splitlines() if (line := parsed_line(server.name, raw))]
     return messages
 
 

@@ -149,18 +149,20 @@ class Remote:
             await process.wait_closed()
             return -1 if process.exit_status is None else process.exit_status, error
 
-    async def lines(self, words: str) -> AsyncGenerator[bytes, None]:
-        """Yields each line of the command's output as it comes.
+    async def lines(self, words: str, stdin: bytes = b"") -> AsyncGenerator[list[bytes], None]:
+        """Yields the lines of the command's output, as many at a time as have come.
 
         Ending the loop closes the command's standard output, and so ends any command that watches it. Raises UserError
         if the command or the connection fails.
         """
         try:
             async with self._running(words) as process:
+                offer_input(process, stdin)
                 process.stdin.write_eof()
-                async for received in process.stdout:
-                    if received.strip():
-                        yield received
+                rest = b""
+                while piece := await process.stdout.read(PIECE):
+                    *lines, rest = (rest + piece).split(b"\n")
+                    yield lines
                 error_text = await process.stderr.read()
                 await process.wait_closed()
         except (OSError, asyncssh.Error) as error:

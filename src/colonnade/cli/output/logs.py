@@ -12,8 +12,8 @@ from dataclasses import replace
 from datetime import UTC, datetime
 
 from colonnade.model.suggested_commands import Completion
-from colonnade.observe.log_entries import Entry
-from colonnade.observe.logs import ERROR, WARNING, Line
+from colonnade.onhost.lib.log_entries import Entry
+from colonnade.onhost.lib.log_lines import ERROR, WARNING, Line
 
 VERSION = 1
 # Of a terminal's sixteen those that can be read on black and on white.
@@ -34,7 +34,8 @@ def writer(output: str, servers: Sequence[str], completion: Completion) -> Write
 
     def write_text(entries: Sequence[Entry], _: int | None) -> None:
         for line in (readable_line(entry, completion) for entry in entries if not entry.is_repeat):
-            print(as_text(line, width, colours.get(line.server)), flush=True)
+            print(as_text(line, width, colours.get(line.server)))
+        sys.stdout.flush()
 
     return write_text
 
@@ -42,7 +43,8 @@ def writer(output: str, servers: Sequence[str], completion: Completion) -> Write
 def _write_json(entries: Sequence[Entry], most: int | None) -> None:
     lines = sorted((line for entry in entries for line in entry.lines), key=lambda line: line.time)
     for line in deque(lines, most):
-        print(json.dumps(as_document(line)), flush=True)
+        print(json.dumps(as_document(line)))
+    sys.stdout.flush()
 
 
 def readable_line(entry: Entry, completion: Completion) -> Line:
@@ -93,6 +95,8 @@ def _printable(message: str) -> list[str]:
 
 def visible(text: str) -> str:
     """Replaces control characters by escapes, so that the text cannot steer a terminal."""
+    if text.isprintable():
+        return text
     return "".join(char if char.isprintable() or char == "\t" else f"\\x{ord(char):02x}" for char in text)
 
 

@@ -4,18 +4,21 @@ from __future__ import annotations
 
 import json
 import re
-import select
-import subprocess
 import sys
-from collections.abc import Iterator, Sequence
-from contextlib import suppress
-from typing import IO, NamedTuple
+from collections.abc import Sequence
+from contextlib import closing, suppress
+from dataclasses import replace
+from functools import partial
+from typing import NamedTuple
 
-from colonnade.onhost.lib.answers import Document, Failed
+from colonnade.onhost.lib.answers import Document, Failed, answer
+from colonnade.onhost.lib.entry_filter import LogFilter
 from colonnade.onhost.lib.journal import APP_FIELD, journal_words
+from colonnade.onhost.lib.log_reader import printed_lines
 from colonnade.onhost.lib.unit_names import AppUnit, collection_unit, migration_unit, parse_unit
 from colonnade.onhost.programs.deploy_keys.grant import LogsGrant
 from colonnade.onhost.programs.deploy_keys.request_values import matching
+from colonnade.onhost.steps.search_journal import search_journal
 
 UNITS, REQUESTS, ACCESS, RECENT, QUERIES = "units", "requests", "access", "recent", "queries"
 """The logs: the app's units, the proxies' journal, nginx's file, a load balancer's memory, and the ended queries."""
@@ -31,7 +34,6 @@ OPTIONS = {
 }
 NAMESPACE = "_NAMESPACE"
 """The field in which journald notes the journal of a line. No program can set it."""
-PIECE = 1 << 16
 
 
 class LogRead(NamedTuple):
@@ -43,6 +45,8 @@ class LogRead(NamedTuple):
     granted: LogsGrant
     text: str
     """That each message must have."""
+    wanted: LogFilter | None = None
+    """Unlike `text`, this keeps tracebacks whole."""
 
 
 def checked_read(app: str, granted: LogsGrant, words: Sequence[str]) -> LogRead:
@@ -50,12 +54,18 @@ def checked_read(app: str, granted: LogsGrant, words: Sequence[str]) -> LogRead:
     source, *arguments = words
     if source not in granted["readers"]:
         raise Failed(f"a developer cannot read the log {source!r:.80} of this server")
-    options, units, text = [], [], ""
+    options, units, text, wanted = [], [], "", LogFilter()
     for name, equals, value in (argument.partition("=") for argument in arguments):
         if name == "--grep":
             text = value
         elif name == "--unit" and source == UNITS:
             units.append(checked_pattern(app, value))
+        elif name == "--text" and source == UNITS:
+            wanted = replace(wanted, text=value)
+        elif name == "--priority" and source == UNITS:
+            wanted = replace(wanted, priority=int(matching("[0-7]", value, "a priority")))
+        elif name == "--status" and source == UNITS:
+            wanted = replace(wanted, statuses=(*wanted.statuses, matching("[0-9]{1,3}", value, "a status")))
         elif name in OPTIONS:
             options.append(name + equals + matching(OPTIONS[name], value, f"a value of {name}"))
         else:
@@ -71,7 +81,7 @@ def checked_read(app: str, granted: LogsGrant, words: Sequence[str]) -> LogRead:
     is_search = re.fullmatch("[0-9A-Za-z-]+", text) and not any(word.startswith("--lines") for word in options)
     search = [f"--grep={text}"] if is_search else []
     reader = journal_words(units, NAMESPACE, APP_FIELD)
-    return LogRead([*reader, *options, *search, *granted["readers"][source]], app, source, granted, text)
+    return LogRead([*reader, *options, *search, *granted["readers"][source]], app, source, granted, text, wanted)
 
 
 def checked_pattern(app: str, pattern: str) -> str:
@@ -123,28 +133,14 @@ def _is_about_app(read: LogRead, entry: Document, message: str) -> bool:
 
 
 def print_own_lines(read: LogRead) -> int:
-    """Runs the reader and prints the app's lines, until the reader ends or the client has gone. Returns its status."""
-    reader = subprocess.Popen(read.command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, bufsize=0)
-    try:
-        for lines in _complete_lines(reader.stdout) if reader.stdout else ():
-            sys.stdout.buffer.writelines(line + b"\n" for line in lines if is_own_line(read, line))
-            sys.stdout.buffer.flush()
-        return reader.wait()
-    except BrokenPipeError:
-        return 0
-    finally:
-        reader.kill()
-
-
-def _complete_lines(output: IO[bytes]) -> Iterator[list[bytes]]:
-    """Yields the lines as they arrive. Raises BrokenPipeError once the client has gone, also while the log is quiet."""
-    ends, rest = select.poll(), b""
-    ends.register(output, select.POLLIN)
-    # No event is asked for: a closed end is always reported.
-    ends.register(sys.stdout, 0)
-    while sys.stdout.fileno() not in dict(ends.poll()):
-        if not (piece := output.read(PIECE)):
-            return
-        *lines, rest = (rest + piece).split(b"\n")
-        yield lines
-    raise BrokenPipeError
+    """Runs the reader and prints the app's lines, until the reader ends or the client has gone."""
+    with suppress(BrokenPipeError):
+        if wanted := read.wanted:
+            is_own = partial(is_own_line, read)
+            answer(partial(search_journal, read.command, wanted.text, wanted.priority, wanted.statuses, is_own))
+            return 0
+        with closing(printed_lines(read.command)) as batches:
+            for lines in batches:
+                sys.stdout.buffer.writelines(line + b"\n" for line in lines if is_own_line(read, line))
+                sys.stdout.buffer.flush()
+    return 0

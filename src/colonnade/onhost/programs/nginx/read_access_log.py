@@ -14,7 +14,7 @@ import re
 import select
 import signal
 import sys
-from bisect import bisect_left
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Reversible
 from contextlib import suppress
 from functools import partial
@@ -36,10 +36,10 @@ def main() -> None:
     if options.after_cursor:
         seek_cursor(files, options.after_cursor)
     else:
-        seek_back(files.values(), options.lines, options.since, options.grep.encode())
+        seek_back(files.values(), options.lines, options.since, options.until, options.grep.encode())
     while True:
         for inode, file in files.items():
-            for entry in entries(inode, file, options.since, options.grep.encode()):
+            for entry in entries(inode, file, options.since, options.until, options.grep.encode()):
                 print(json.dumps(entry))
         sys.stdout.flush()
         if not options.follow or output_closes():
@@ -51,6 +51,7 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("file")
     parser.add_argument("--since", type=lambda text: float(text.removeprefix("@")), default=0.0)
+    parser.add_argument("--until", type=lambda text: float(text.removeprefix("@")), default=math.inf)
     parser.add_argument("--lines", type=int)
     parser.add_argument("--after-cursor")
     parser.add_argument("--grep", default="", help="plain text")
@@ -82,14 +83,14 @@ def seek_cursor(files: dict[int, BinaryIO], cursor: str) -> None:
             return
 
 
-def seek_back(files: Reversible[BinaryIO], lines: int | None, since: float, text: bytes) -> None:
-    """Skips what is older than the time, and all but the last so many lines with the text."""
+def seek_back(files: Reversible[BinaryIO], lines: int | None, since: float, until: float, text: bytes) -> None:
+    """Skips what is older than `since`, and all but the last so many lines up to `until` that have the text."""
     for file in reversed(files):
         if not os.fstat(file.fileno()).st_size:
             continue
         with mmap(file.fileno(), 0, prot=PROT_READ) as content:
             first = bisect_left(range(len(content)), since - DISORDER, key=partial(time_after, content))
-            position = first if lines is None else content.rfind(b"\n") + 1
+            position = first if lines is None else end_of_time(content, until)
             while lines and position > first:
                 if (match := content.rfind(text, first, position - 1)) < 0:
                     position = first
@@ -98,16 +99,26 @@ def seek_back(files: Reversible[BinaryIO], lines: int | None, since: float, text
         file.seek(position)
 
 
+def end_of_time(content: mmap, until: float) -> int:
+    """Returns the position after the last complete line that is not later than the time."""
+    later = TIME.search(content, bisect_right(range(len(content)), until, key=partial(time_after, content)))
+    return content.rfind(b"\n", 0, later.start() if later else len(content)) + 1
+
+
 def time_after(content: mmap, position: int) -> float:
     """Returns the time of the first line that starts at this position or later."""
     match = TIME.search(content, position)
     return float(match[1]) if match else math.inf
 
 
-def entries(inode: int, file: BinaryIO, since: float, text: bytes) -> Iterator[dict[str, str]]:
+def entries(inode: int, file: BinaryIO, since: float, until: float, text: bytes) -> Iterator[dict[str, str]]:
     """Yields the complete lines from the file's position on, with the field names of a journal."""
     while (line := file.readline()).endswith(b"\n"):
-        if text in line and (match := LINE.match(line)) and float(match[2]) >= since:
+        if text not in line or not (match := LINE.match(line)):
+            continue
+        if float(match[2]) > until + DISORDER:
+            return
+        if since <= float(match[2]) <= until:
             yield {
                 "__CURSOR": f"{inode}:{file.tell()}",
                 "__REALTIME_TIMESTAMP": str(round(float(match[2]) * 1e6)),

@@ -7,9 +7,9 @@ from collections import OrderedDict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
-from colonnade.observe.log_requests import Record, Request, merged_request, request_record
-from colonnade.observe.log_tracebacks import continues, is_heading, priority_of
-from colonnade.observe.logs import ERROR, INFO, Line
+from colonnade.onhost.lib.log_lines import ERROR, INFO, Line
+from colonnade.onhost.lib.log_requests import Record, Request, merged_request, request_record
+from colonnade.onhost.lib.log_tracebacks import continues, is_heading, priority_of
 
 # Seconds for which a stream waits for more lines of an entry. nginx writes its buffer within 0.25 s.
 HOLD = 0.6
@@ -17,6 +17,10 @@ HOLD = 0.6
 LONGEST_HOLD = 5.0
 # A load balancer logs a request when the visitor has the last byte, which can be long after the web server.
 REMEMBERED_REQUESTS = 50_000
+# Seconds of a log after which no more lines are expected for an entry. nginx's lines are out of order by less.
+SETTLED = 2.0
+# Entries that wait for that time. A flood has more, whose oldest are taken as they are.
+MOST_WAITING = 2000
 
 
 @dataclass(eq=False)
@@ -70,7 +74,31 @@ class Grouping:
     def take(self, now: float = math.inf) -> list[Entry]:
         """Returns the entries that are complete at this time; without a time, all entries."""
         complete = {e for e in self._waiting if now - e.last_arrival >= HOLD or now - e.first_arrival >= LONGEST_HOLD}
-        taken = [entry for entry in self._waiting if entry in complete]
+        return self._hand_out([entry for entry in self._waiting if entry in complete])
+
+    def take_settled(self, read_until: float) -> list[Entry]:
+        """Returns in the order of time the entries that are complete when the logs have been read up to this time."""
+        self._waiting.sort(key=lambda entry: entry.time)
+        count, end = max(0, len(self._waiting) - MOST_WAITING), -math.inf
+        for rank, entry in enumerate(self._waiting):
+            # Entries that overlap leave together, so that their lines can be sorted too.
+            if entry.time >= end:
+                count = max(count, rank)
+            end = max(end, min(entry.lines[-1].time, entry.time + LONGEST_HOLD))
+            if end > read_until - SETTLED:
+                return self._hand_out(self._waiting[:count])
+        return self._hand_out(self._waiting)
+
+    @property
+    def oldest_time(self) -> float:
+        """Returns the time of the first entry that is still waiting."""
+        return self._waiting[0].time if self._waiting else math.inf
+
+    def _hand_out(self, taken: list[Entry]) -> list[Entry]:
+        """Stops waiting for more lines of these entries, and returns the entries."""
+        complete = set(taken)
+        if not complete:
+            return []
         self._waiting = [entry for entry in self._waiting if entry not in complete]
         self._messages = {process: entry for process, entry in self._messages.items() if entry not in complete}
         self._handed_out.update((name, None) for name, entry in self._requests.items() if entry in complete)
@@ -105,9 +133,9 @@ class Grouping:
         return self._waiting[-1]
 
 
-def grouped(lines: Iterable[Line], grouping: Grouping | None = None) -> list[Entry]:
+def grouped(lines: Iterable[Line]) -> list[Entry]:
     """Returns the entries of these lines, in the order of time."""
-    grouping = grouping or Grouping()
+    grouping = Grouping()
     # A log file that several processes write is only roughly in order.
     for line in sorted(lines, key=lambda line: line.time):
         grouping.add(line)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from colonnade.observe.logs import ERROR, INFO, WARNING, Line
+from colonnade.onhost.lib.log_lines import ERROR, INFO, WARNING, Line
 
 # Seconds between two lines of one message. The journal stamps a line when it reads it, which a busy server delays.
 LONGEST_GAP = 1.0

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from colonnade.observe.logs import BALANCER, LOCAL_PROXY, WEB_SERVER, Line
+from colonnade.onhost.lib.log_lines import BALANCER, LOCAL_PROXY, WEB_SERVER, Line
 
 Record = dict[str, Any]
 # HAProxy's words for a value that is not set, and for the first two letters of an ordinary termination state.
