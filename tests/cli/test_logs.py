@@ -45,6 +45,11 @@ def test_a_visitors_text_cannot_drive_the_terminal() -> None:
     assert "\\x1b[2J" in as_text(nasty, 4)
 
 
+def test_spaces_of_all_languages_stay_text() -> None:
+    price = "1\xa0000\u202f€"
+    assert as_text(Line(LINE.time, "web1", "nginx", 6, price), 4).endswith(price)
+
+
 def test_each_line_of_a_message_has_its_prefix() -> None:
     long = Line(LINE.time, "web1", "nginx", 6, "one\ntwo")
     assert [each.split()[2:] for each in as_text(long, 4).splitlines()] == [

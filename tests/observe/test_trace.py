@@ -6,9 +6,12 @@ import json
 import shlex
 from typing import Any
 
+import pytest
+
 from colonnade.components.haproxy import RECENT
 from colonnade.model.site import Role, Server
-from colonnade.observe.trace import Hop, hops, is_complete, parsed, search
+from colonnade.observe.trace import Hop, _target, hops, is_complete, parsed, search
+from tests.sites import example
 
 ID = "0ea4cf7c-9f5f-4a2b-8a0e-5ad1c2d3e4f5"
 # As the daemons write them with the log formats of their templates.
@@ -33,6 +36,22 @@ def test_hops_come_in_the_order_of_the_way_whatever_the_order_of_the_answers() -
         Hop("web server", "web2", "asked the application", 8.0),
         Hop("app server", "app1", "worker 2, waited 0 ms, connected in 1 ms", 6.0),
     )
+
+
+@pytest.mark.parametrize(
+    ("typed", "sent"),
+    [
+        ("/café?q=a b", "/caf%C3%A9?q=a%20b"),
+        ("/caf%C3%A9", "/caf%C3%A9"),
+        ("DOMAIN/100% wool", "/100%25%20wool"),
+        ("https://DOMAIN/a b", "/a%20b"),
+        ("robots.txt", "/robots.txt"),
+        ("/login?next=https://elsewhere.example/", "/login?next=https://elsewhere.example/"),
+    ],
+)
+def test_a_path_as_logs_print_it_is_sent_as_a_browser_would(typed: str, sent: str) -> None:
+    site = example("trio")
+    assert _target(site, typed.replace("DOMAIN", site.domain))[1:] == (site.domain, sent)
 
 
 def test_the_worker_is_in_the_line_of_the_web_server() -> None:

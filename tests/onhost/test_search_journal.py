@@ -15,12 +15,12 @@ REQUEST = '{"id":"1","frontend":"https","status":503}'
 SINCE = 5.0
 
 
-def journal() -> list[Line]:
+def journal(pace: int) -> list[Line]:
     chance, lines = random.Random(1), []
-    for tenth in range(12_000):
-        is_failure = tenth in (45, 55, 11_999) or chance.random() < 0.0002
+    for number in range(30_000):
+        is_failure = number in (45, 55, 29_999) or chance.random() < 0.00005
         for text in TRACEBACK if is_failure else ("fine",):
-            lines.append(Line(tenth / 10, "", "web@1", INFO, text, str(len(lines))))
+            lines.append(Line(SINCE + (number - 50) / pace, "", "web@1", INFO, text, str(len(lines))))
     lines.insert(6000, Line(lines[6000].time, "", "haproxy", INFO, REQUEST, "request"))
     return [line for line in lines if line.time >= SINCE]
 
@@ -28,24 +28,26 @@ def journal() -> list[Line]:
 @pytest.mark.parametrize(
     ("wanted", "most_read"),
     [
-        (LogFilter("in pay"), 0.7),
-        (LogFilter("'a (b)'", ERROR), 0.7),
-        (LogFilter("pay\nKeyError"), 0.7),
+        (LogFilter("in pay"), 0.9),
+        (LogFilter("'a (b)'", ERROR), 0.9),
+        (LogFilter("pay\nKeyError"), 0.9),
         (LogFilter("nowhere"), 0.2),
-        (LogFilter(statuses=("5",)), 0.2),
-        (LogFilter("fine"), 1.1),
+        (LogFilter(statuses=("5",)), 0.4),
+        (LogFilter("fine"), 1.2),
         (LogFilter(priority=ERROR), 1.1),
     ],
 )
-def test_a_search_sends_whole_entries_once_and_ends_at_the_journals_end(wanted: LogFilter, most_read: float) -> None:
-    lines, read_lines = journal(), []
+@pytest.mark.parametrize("pace", [10, 10_000])
+def test_a_search_sends_whole_entries_once_and_ends_at_the_journals_end(wanted, most_read, pace):
+    lines, read_lines = journal(pace), []
 
     def read(*words: str, is_search: bool = False):
-        options = dict(word.split("=", 1) for word in words)
+        options = dict(word.partition("=")[::2] for word in words)
         since = float(options.get("--since", f"@{SINCE}")[1:])
         assert since >= SINCE
-        for line in lines[-int(options.get("--lines", 0)) :]:
-            if line.time >= since and re.search(options.get("--grep", ""), line.message):
+        until = float(options.get("--until", "@inf")[1:])
+        for line in lines[-int(options.get("--lines", 0)) :][:: -1 if "--reverse" in options else 1]:
+            if since <= line.time <= until and re.search(options.get("--grep", ""), line.message):
                 read_lines.append(line)
                 yield line
 

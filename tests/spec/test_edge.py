@@ -30,6 +30,7 @@ PRIVATE = '[apps.stock]\npath = "."\ncommand = "serve"\nprivate = true\n'
         ('[redirects]\n"/old?a=b" = "/new"', "a path without a query"),
         ('[redirects]\n"/old*" = "/new"', "a path without a query"),
         ('[redirects]\n"/old" = "new"', '"new" is no host name'),
+        pytest.param(f'[redirects]\n"/old" = "/{"a" * 2099}"', "2,100 characters: expected fewer than", id="long"),
         ('[redirects]\n"/old" = "//example.org"', "expected a path, a host name"),
         ('[redirects]\n"/old" = "/new/*"', "only the target ends in /*"),
         ('[redirects]\n"/old" = "/new\\nline"', "expected"),

@@ -8,7 +8,7 @@ import typer
 
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import open_session, print_json
-from colonnade.cli.output.logs import visible
+from colonnade.cli.output.terminal_text import visible
 from colonnade.errors import Exit
 from colonnade.operations.try_alerts import try_alerts
 

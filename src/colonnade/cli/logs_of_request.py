@@ -6,7 +6,8 @@ import re
 from dataclasses import asdict
 
 from colonnade.cli.common.session import log, print_json
-from colonnade.cli.output.logs import Writer, as_document, visible
+from colonnade.cli.output.logs import Writer, as_document
+from colonnade.cli.output.terminal_text import visible
 from colonnade.cli.trace import hop_line
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Access, Site

@@ -31,7 +31,7 @@ def trace(
     if output == "json":
         print_json({"version": 1, **asdict(trace)})
         return
-    print(f"{trace.url} → {trace.status}, request {trace.request_id}")
+    print(f"{trace.url} → {trace.status}, request {trace.request_id or 'without an ID'}")
     for hop in trace.hops:
         print(hop_line(hop))
 

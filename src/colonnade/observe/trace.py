@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import ssl
 from collections.abc import Mapping
 from contextlib import suppress
@@ -24,6 +25,7 @@ from colonnade.remote.clock import Ago, Moment, server_time
 from colonnade.remote.connection import KeyRemote, Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait
+from colonnade.spec.edge import percent_encoded
 
 TIMEOUT = 30.0
 # nginx writes its buffer within 0.25 s; a busy server may take longer.
@@ -58,7 +60,8 @@ async def trace(site: Site, fleet: Fleet, url: str, ca_cert: str, headers: Mappi
     started = perf_counter()
     address, status, request_id = await _get(addresses, host, path, ca_cert, headers)
     total = (perf_counter() - started) * 1000
-    request_records = await _wait_for_records(site, fleet, request_id)
+    # A request that a load balancer cannot parse gets no ID.
+    request_records = await _wait_for_records(site, fleet, request_id) if request_id else []
     first = Hop("address", address, f"{status}, as the client saw it", round(total, 1))
     return Trace(url, status, request_id, (first, *hops(request_records)))
 
@@ -66,14 +69,19 @@ async def trace(site: Site, fleet: Fleet, url: str, ca_cert: str, headers: Mappi
 def _target(site: Site, url: str) -> tuple[tuple[str, ...], str, str]:
     """Splits a URL into (addresses, host, path).
 
-    A host name of the site stands for all its addresses, whatever DNS says.
+    A host name of the site stands for all its addresses, whatever DNS says. The URL may be as `logs` prints it:
+    without a scheme, and decoded.
     """
-    parts = urlsplit(url if "//" in url else f"https://{site.domain}/{url.lstrip('/')}")
+    first = url.partition("/")[0]
+    if not re.match(r"(\w+:)?//", url):
+        is_host = bool(first) and (first in site.addresses or ("." in first and site.answers_to(first)))
+        url = f"https://{url}" if is_host else f"https://{site.domain}/{url.lstrip('/')}"
+    parts = urlsplit(url)
     host = parts.hostname or site.domain
     if host not in site.addresses and not site.answers_to(host):
         raise UserError(url, f"{host} is not a host name of this site", f"try https://{site.domain}{parts.path or '/'}")
     addresses = (host,) if host in site.addresses else site.addresses
-    return addresses, host, (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
+    return addresses, host, percent_encoded((parts.path or "/") + (f"?{parts.query}" if parts.query else ""))
 
 
 async def _get(

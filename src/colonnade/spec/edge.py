@@ -47,10 +47,13 @@ def _redirect_problems(source: str, to: str) -> Iterator[Problem]:
     """Yields problems with a redirect's source and target."""
     keys = ("redirects", source)
     old, new = SOURCE.fullmatch(source), TARGET.fullmatch(to)
-    if not (old and source.isprintable() and any(old.group("host", "path", "below")) and len(source) < LONGEST_URL):
+    if (length := max(len(source), len(to))) >= LONGEST_URL:
+        text = f"{length:,} characters: expected fewer than {LONGEST_URL:,}"
+        yield Problem(keys, text, "let the app redirect this page", at_key=len(source) == length)
+    elif not (old and source.isprintable() and any(old.group("host", "path", "below"))):
         text = "expected a host name in lower case, a path without a query, or both"
         yield Problem(keys, text, 'write it like "www.example.com", "/old" or "example.com/blog/*"', at_key=True)
-    elif not (new and any(new.group("host", "path", "below")) and len(to) < LONGEST_URL) or to.startswith("//"):
+    elif not (new and any(new.group("host", "path", "below"))) or to.startswith("//"):
         text = "expected a path, a host name in lower case or a URL"
         yield Problem(keys, text, 'write it like "/new", "example.com" or "https://blog.example.com/*"')
     elif new["host"] and not new["scheme"] and "." not in new["host"]:
@@ -112,7 +115,7 @@ def _parse_redirect(source: str, to: str, status: int) -> Redirect:
     is_prefix = _is_prefix(old)
     # "https://example.com/" names its front page, "example.com" the host.
     keeps_rest = bool(new["below"]) or (is_prefix and not new["path"] and not old["path"])
-    path, query, fragment = (_encoded(new[part] or "") for part in ("path", "query", "fragment"))
+    path, query, fragment = (percent_encoded(new[part] or "") for part in ("path", "query", "fragment"))
     return Redirect(
         host=old["host"],
         path=unquote(old["path"] or "", errors=ANY_BYTES),
@@ -126,9 +129,9 @@ def _parse_redirect(source: str, to: str, status: int) -> Redirect:
     )
 
 
-def _encoded(text: str) -> str:
+def percent_encoded(text: str) -> str:
     """Percent-encodes a part of a URL. What is encoded already stays, so that a URL can be copied from a browser."""
-    return quote(re.sub(r"%(?![0-9A-Fa-f]{2})", "%25", text), URL_SIGNS)
+    return quote(re.sub(r"%(?![0-9A-Fa-f]{2})", "%25", text), URL_SIGNS, errors=ANY_BYTES)
 
 
 def _is_prefix(source: re.Match[str]) -> bool:

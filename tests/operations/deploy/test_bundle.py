@@ -85,8 +85,9 @@ def test_no_revision_outside_git(bundle: Build) -> None:
     assert bundle().revision is None
 
 
-def test_inner_link_stays_a_link(bundle: Build, folder: Path) -> None:
-    (folder / "shop/again.py").symlink_to("main.py")
+@pytest.mark.parametrize("target", ["main.py", "../../{folder}/shop/main.py"])
+def test_inner_link_stays_a_link_that_needs_no_name_of_the_folder(bundle: Build, folder: Path, target: str) -> None:
+    (folder / "shop/again.py").symlink_to(target.format(folder=folder.name))
     (link,) = (member for member in bundle().of("app")[0].members if member.name == "shop/again.py")
     assert link.target == "main.py"
 

@@ -61,7 +61,7 @@ def commit(bench, version):
 def revisions(bench):
     """Returns the values of COLONNADE_REVISION in the live release of all app servers."""
     texts = (bench.world.machines[name].text("current/release.env") for name in ("app1", "app2"))
-    return {value for text in texts for value in re.findall(r"(?m)^COLONNADE_REVISION=(.*)", text) or [None]}
+    return {value for text in texts for value in re.findall(r'(?m)^COLONNADE_REVISION="(.*)"', text) or [None]}
 
 
 def test_the_app_gets_the_first_commit_of_its_release(bench):
@@ -84,10 +84,16 @@ def test_the_app_gets_the_first_commit_of_its_release(bench):
     assert revisions(bench) == {"v3"}
 
 
-@pytest.mark.parametrize("revision", ["a\nPATH=/tmp", "a\n", 'a"', "a\\", 7])
+@pytest.mark.parametrize("revision", ["a\nPATH=/tmp", "a\n", "a\0", 7])
 def test_a_revision_sets_no_other_variable(tmp_path, revision):
     (tmp_path / "release.json").write_text(json.dumps({"revision": revision}))
     assert revision_variable(str(tmp_path)) == ""
+
+
+@pytest.mark.parametrize(("revision", "written"), [("v1.0-größe", "v1.0-größe"), ('a"$b`\\', r"a\"\$b\`\\")])
+def test_a_revision_is_any_printable_text(tmp_path, revision, written):
+    (tmp_path / "release.json").write_text(json.dumps({"revision": revision}))
+    assert revision_variable(str(tmp_path)) == f'COLONNADE_REVISION="{written}"\n'
 
 
 @pytest.mark.parametrize("kind", ["plain", "tagged", "after a tag", "dirty"])

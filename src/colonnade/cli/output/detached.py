@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 from typing import Any
 
-from colonnade.cli.output.logs import visible
+from colonnade.cli.output.terminal_text import visible
 from colonnade.model.durations import describe_length
 from colonnade.observe.detached import DetachedCommands
 from colonnade.onhost.steps.detached import Detached

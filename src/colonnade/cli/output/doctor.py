@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from colonnade.cli.output.findings import finding_document
-from colonnade.cli.output.logs import visible
+from colonnade.cli.output.terminal_text import visible
 from colonnade.model.finding import Finding, merge_servers
 from colonnade.model.site import Site
 

@@ -11,6 +11,7 @@ from functools import partial
 from threading import RLock
 from typing import TYPE_CHECKING
 
+from colonnade.cli.output.terminal_text import visible_lines
 from colonnade.model.progress import WaitLine
 
 if TYPE_CHECKING:
@@ -38,7 +39,7 @@ def print_progress(line: str) -> None:
         line.state.on_end = partial(remove, line.state)
         show(line.state, lambda: line.now().splitlines()[:1])
     else:
-        print(line, file=sys.stderr, flush=True)
+        print(visible_lines(line), file=sys.stderr, flush=True)
 
 
 def show(key: object, lines: Lines) -> None:
@@ -100,7 +101,7 @@ def _draw(width: Callable[[], int]) -> Text:
     """Returns the lines of all blocks, cut to the terminal's width."""
     from rich.text import Text
 
-    drawn = [Text(line) for lines in list(_blocks.values()) for line in lines()]
+    drawn = [Text(visible_lines(line)) for lines in list(_blocks.values()) for line in lines()]
     for line in drawn:
         line.truncate(width() - 1, overflow="ellipsis")
     return Text("\n").join(drawn)

@@ -11,6 +11,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
 
+from colonnade.cli.output.terminal_text import visible
 from colonnade.model.suggested_commands import Completion
 from colonnade.onhost.lib.log_entries import Entry
 from colonnade.onhost.lib.log_lines import ERROR, WARNING, Line
@@ -91,13 +92,6 @@ def _marked(text: str, priority: int, colour: int | None) -> str:
 def _printable(message: str) -> list[str]:
     """Logs may contain input from visitors, which must not control the reader's terminal."""
     return [visible(text) for text in message.splitlines() or [""]]
-
-
-def visible(text: str) -> str:
-    """Replaces control characters by escapes, so that the text cannot steer a terminal."""
-    if text.isprintable():
-        return text
-    return "".join(char if char.isprintable() or char == "\t" else f"\\x{ord(char):02x}" for char in text)
 
 
 def _uses_colours() -> bool:

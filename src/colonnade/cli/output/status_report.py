@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 from typing import Any
 
-from colonnade.cli.output.logs import visible
+from colonnade.cli.output.terminal_text import visible
 from colonnade.model.site import Role, Site
 from colonnade.observe.prometheus import Alert
 from colonnade.observe.refusals import Refusal

@@ -7,7 +7,7 @@ from dataclasses import asdict
 from datetime import datetime
 from typing import Any
 
-from colonnade.cli.output.logs import visible
+from colonnade.cli.output.terminal_text import visible
 from colonnade.model.plurals import first_few
 from colonnade.model.site import Site
 from colonnade.observe.connections import Connection, command_to_end, lock_holder, running, usages

@@ -23,8 +23,7 @@ from colonnade.onhost.steps.release_state import discard, history, link, loaded,
 from colonnade.onhost.steps.unfinished import attend
 
 HISTORY = 200
-REVISION = re.compile(r"[A-Za-z0-9_.+/@-]{1,200}")
-"""A deploy key chooses the text, and a line end in it would set other variables of the app's units."""
+LONGEST_REVISION = 1000
 
 
 @one_at_a_time()
@@ -53,7 +52,11 @@ def revision_variable(folder: str) -> str:
     Two commits with the same files are one release, whose workers may run already. So the first commit stays.
     """
     revision = (loaded(f"{folder}/release.json") or {}).get("revision")
-    return f"COLONNADE_REVISION={revision}\n" if isinstance(revision, str) and REVISION.fullmatch(revision) else ""
+    # A deploy key chooses the text, and systemd refuses a file with control characters.
+    if not (isinstance(revision, str) and revision.isprintable() and 0 < len(revision) <= LONGEST_REVISION):
+        return ""
+    escaped = re.sub(r'[\\"$`]', r"\\\g<0>", revision)
+    return f'COLONNADE_REVISION="{escaped}"\n'
 
 
 def variables(folder: str, release: str) -> str:

@@ -22,6 +22,8 @@ from colonnade.onhost.lib.log_reader import printed_lines
 REQUEST = r'^\{"id":'
 # Reading so many lines takes about as long as starting journalctl at another place.
 RESTART_COST = 1000
+# Lines on each side of a hit that are read of a flood, which has many more within SETTLED.
+MOST_AROUND = 3000
 BATCH = 500
 MICROSECOND = 1e-6
 
@@ -86,7 +88,7 @@ def _around_hits(read: Read, pattern: str, since: float) -> Iterator[list[Line]]
         for hit in hits:
             if hit.time <= covered:
                 continue
-            start = max(covered + MICROSECOND, hit.time - SETTLED)
+            start = _start_before(read, hit, max(covered + MICROSECOND, hit.time - SETTLED))
             covered = math.inf
             with closing(read(f"--since=@{start:.6f}")) as following:
                 for lines in _batches(_until_quiet(following, re.compile(pattern), hit.time)):
@@ -96,12 +98,19 @@ def _around_hits(read: Read, pattern: str, since: float) -> Iterator[list[Line]]
                 return
 
 
+def _start_before(read: Read, hit: Line, earliest: float) -> float:
+    """Returns the time from which to read, so that the hit's entry is whole."""
+    with closing(read(f"--since=@{earliest:.6f}", f"--until=@{hit.time:.6f}", "--reverse")) as earlier:
+        return next((line.time for line in islice(earlier, MOST_AROUND, None)), earliest)
+
+
 def _until_quiet(lines: Iterator[Line], pattern: re.Pattern[str], hit_time: float) -> Iterator[Line]:
     """Yields the lines until the last match is far behind, and then a mark. There is no mark at the journal's end."""
     since_hit, time = 0, 0.0
     for line in lines:
+        is_far = since_hit > (RESTART_COST if line.time > hit_time + SETTLED else MOST_AROUND)
         # Lines that were written together have the same time.
-        if since_hit > RESTART_COST and line.time > max(hit_time + SETTLED, time):
+        if is_far and line.time > max(hit_time, time):
             yield replace(line, time=line.time - MICROSECOND, is_mark=True)
             return
         since_hit, time = since_hit + 1, line.time

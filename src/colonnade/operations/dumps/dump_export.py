@@ -11,8 +11,10 @@ from pathlib import Path
 from colonnade.components.pgbackrest.api import COPY_SOCKETS
 from colonnade.errors import UserError
 from colonnade.model.progress import Log, server_lines, silent
+from colonnade.model.scripts import sql_script
 from colonnade.operations.dumps.ask_database import Database, Relations, site_database
 from colonnade.operations.dumps.sources import export_command
+from colonnade.operations.dumps.table_names import TableName, find_table
 from colonnade.remote.connection import Remote
 from colonnade.remote.waiting import Wait, waiting_for
 
@@ -22,6 +24,7 @@ HAS_REPLAYED = "SELECT pg_last_wal_replay_lsn() >= :'position'"
 NEXT_MESSAGE = 35.0
 """Seconds. A replica asks an idle primary for a message after half of `wal_receiver_timeout`."""
 SENT_SINCE = "SELECT latest_end_lsn FROM pg_stat_wal_receiver WHERE last_msg_send_time > :'since'"
+TABLE_NAMES = sql_script("operations/dumps", "table-names")
 MORE_LOCKS = (
     "raise max_locks_per_transaction in [postgres] settings, and apply; or export from a copy, which has locks for all "
     "tables: colonnade restore --beside --to 1min, then colonnade db export --beside"
@@ -44,8 +47,12 @@ async def export(primary: Remote | None, replica: Remote, app: str, target: Path
 
 async def export_copy(remote: Remote, app: str, tables: Sequence[str], target: Path, log: Log) -> None:
     """Saves the app's database of the copy beside, or only these tables with their partitions."""
-    await open_copy(remote, app, log)
-    options = ["--strict-names", *(f"--table-and-children={table}" for table in tables)]
+    copy, _ = await open_copy(remote, app, log)
+    known = [TableName(*fields) for fields in await copy.records(TABLE_NAMES)] if tables else []
+    chosen = [find_table(typed, known) for typed in tables]
+    if chosen:
+        log(f"exports {', '.join(map(str, chosen))}")
+    options = ["--strict-names", *(f"--table-and-children={table.quoted}" for table in chosen)]
     with _written_at_once(target) as part, waiting_for(server_lines(log), app, "the dump"):
         await save_dump(remote, f"{export_command(app, COPY_SOCKETS)} {shlex.join(options)}", part)
 

@@ -150,7 +150,8 @@ def _member(root: Path, path: Path) -> Member:
             f"a link that leads out of the app's folder, to {target}",
             "copy the file into the folder, or name the link in .colonnadeignore",
         )
-    return Member(_name(root, path), b"", target=str(target))
+    # The link's own text may lead through the folder's name, which is another on the servers.
+    return Member(_name(root, path), b"", target=os.path.relpath(path.resolve(), path.parent.resolve()))
 
 
 def _is_loop(link: Path) -> bool:
