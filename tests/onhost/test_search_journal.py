@@ -19,7 +19,7 @@ def journal(pace: int) -> list[Line]:
     chance, lines = random.Random(1), []
     for number in range(30_000):
         is_failure = number in (45, 55, 29_999) or chance.random() < 0.00005
-        for text in TRACEBACK if is_failure else ("fine",):
+        for text in TRACEBACK if is_failure else ("INFO fine",):
             lines.append(Line(SINCE + (number - 50) / pace, "", "web@1", INFO, text, str(len(lines))))
     lines.insert(6000, Line(lines[6000].time, "", "haproxy", INFO, REQUEST, "request"))
     return [line for line in lines if line.time >= SINCE]
@@ -31,7 +31,7 @@ def journal(pace: int) -> list[Line]:
         (LogFilter("in pay"), 0.9),
         (LogFilter("'a (b)'", ERROR), 0.9),
         (LogFilter("pay\nKeyError"), 0.9),
-        (LogFilter("nowhere"), 0.2),
+        (LogFilter("nowhere"), 0.4),
         (LogFilter(statuses=("5",)), 0.4),
         (LogFilter("fine"), 1.2),
         (LogFilter(priority=ERROR), 1.1),

@@ -40,9 +40,11 @@ def search_journal(
 ) -> Iterator[dict[str, object]]:
     """Yields the entries of the journalctl command `reader` that may pass the filter, and marks of its progress."""
 
+    # journalctl would hold a rare hit in its buffer. Two units make a search 5 times slower, and forty 30 times.
+    search = ["stdbuf", "-oL", *(word for word in reader if not word.startswith("--unit="))]
+
     def read(*options: str, is_search: bool = False) -> Generator[Line, None, None]:
-        # journalctl would hold a rare hit in its buffer, and it fails if there is none.
-        command = [*(("stdbuf", "-oL") if is_search else ()), *reader, *options]
+        command = [*(search if is_search else reader), *options]
         with closing(printed_lines(command, may_fail=is_search)) as batches:
             yield from (line for batch in batches for raw in batch if is_allowed(raw) and (line := parsed("", raw)))
 
