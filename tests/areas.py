@@ -93,7 +93,7 @@ AREAS = {
         Cost(17, 4.8),
         _in("lab", "day_to_day open_connections"),
         "components/app components/pgbouncer observe cli/exec cli/logs cli/psql cli/run_once cli/trace "
-        "onhost/steps/run_attached model/step_programs operations/deploy/run_command",
+        "onhost/steps/run_attached onhost/steps/search_journal model/step_programs operations/deploy/run_command",
     ),
     "backups": Area(
         Cost(18, 5.5),

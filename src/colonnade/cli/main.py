@@ -24,6 +24,7 @@ from typer.core import TyperGroup
 from colonnade.cli.common.given_options import remember, verb_first, with_given_options
 from colonnade.cli.common.habits import counterpart_error, follow_as_option, help_as_option
 from colonnade.cli.common.recorded_commands import client_name, event_text
+from colonnade.cli.output.terminal_text import visible_lines
 from colonnade.errors import Exit, UserError
 from colonnade.model.verbs import TOPICS, VERBS
 from colonnade.operations.commands import May, connects, find_command
@@ -159,7 +160,7 @@ def main() -> None:
     name = next((word for word in sys.argv[1:] if not word.startswith("-")), "")
     if name not in VERBS:
         if error := counterpart_error(name):
-            print(with_given_options(f"error: {error}"), file=sys.stderr)
+            _print_error(error)
             _exit(error.exit_code)
         # --help, --version or a mistake. Only a shell's completion needs the options of all verbs.
         _exit(run(VERBS, list_only="_COLONNADE_COMPLETE" not in os.environ))
@@ -230,7 +231,7 @@ def run(verbs: dict[str, str], *, list_only: bool = False) -> int:
         # Typer hands back the code of a typer.Exit instead of raising it.
         code: int = build(verbs, list_only=list_only)(standalone_mode=False) or Exit.OK
     except UserError as error:
-        print(with_given_options(f"error: {error}"), file=sys.stderr)
+        _print_error(error)
         return error.exit_code
     except SystemExit as end:
         # A verb that has said all there is to say.
@@ -245,6 +246,11 @@ def run(verbs: dict[str, str], *, list_only: bool = False) -> int:
         new_line = "\n" if sys.stderr.isatty() else ""
         print(f"{new_line}interrupted: run the same command again to finish", file=sys.stderr)
     return code
+
+
+def _print_error(error: UserError) -> None:
+    """Prints the error. It may quote an app or a server, whose output must not steer the terminal."""
+    print(visible_lines(with_given_options(f"error: {error}")), file=sys.stderr)
 
 
 def _usage(error: Exception) -> int:

@@ -28,6 +28,8 @@ def test_deleted_rows_are_in_the_copy(site: LabSite) -> None:
     site.run("restore", "-e", "lab", "--beside", "--to", moment.isoformat())
     assert ask(site, COUNT) == "0"
     assert int(ask(site, COUNT, "--beside")) == before
+    exported = site.run("db", "export", "entries.dump", "-e", "lab", "--beside", "--table", "ENTRIES")
+    assert "exports public.entries" in exported.stderr
     refused = site.run("psql", "-e", "lab", "--beside", "--", "-c", "DELETE FROM entries", check=False)
     assert refused.returncode != 0
     site.run("restore", "-e", "lab", "--end-beside")

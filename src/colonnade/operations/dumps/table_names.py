@@ -39,9 +39,7 @@ def find_table(typed: str, tables: Sequence[TableName]) -> TableName:
                 raise UserError("--table", f"several tables are called {typed}", f"add the schema: {names}")
     by_folded_name = {table.name.lower(): table for table in tables}
     near = [str(by_folded_name[name]) for name in get_close_matches(typed.lower().rpartition(".")[2], by_folded_name)]
-    hint = (
-        f"did you mean {' or '.join(near)}?" if near else "if the table was dropped before, restore to an earlier time"
-    )
+    hint = f"did you mean {' or '.join(near)}?" if near else "if it was dropped before, restore an earlier time"
     raise UserError("--table", f"the copy has no table {typed}", hint)
 
 
