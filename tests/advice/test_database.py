@@ -31,7 +31,7 @@ __all__ = ["databases", "root", "running", "session"]
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(400)]
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl"
-KEYS = f'database.pool = "transaction"\ndatabase.readers.bi = {{ ssh_key = "{KEY}", limit = 1 }}'
+KEYS = f'database.readers.bi = {{ ssh_key = "{KEY}", limit = 1 }}'
 READER = "web-bi-reader"
 CREATE_RUNS = (ROOT / "src/colonnade/onhost/programs/app/create-runs.sql").read_text()
 SNAPSHOT = "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1;"

@@ -54,9 +54,9 @@ def test_an_application_gets_its_services_its_variables_and_its_secrets() -> Non
     found = read_by_systemd(text_of(design_of(site, vault).servers["a"], "shop.env"))
     password, cache = vault.password("postgres/app/shop"), vault.password("valkey/shop")
     assert found == {
-        "DATABASE_URL": f"postgresql://shop:{password}@127.0.0.1:6432/shop",
+        "DATABASE_URL": f"postgresql://shop:{password}@127.0.0.1:6433/shop",
         "DATABASE_SESSION_URL": f"postgresql://shop:{password}@127.0.0.1:6433/shop",
-        "DATABASE_REPLICA_URL": f"postgresql://shop:{password}@127.0.0.1:6432/shop_replica",
+        "DATABASE_REPLICA_URL": f"postgresql://shop:{password}@127.0.0.1:6433/shop_replica",
         "VALKEY_URL": f"valkey://shop:{cache}@127.0.0.1:10107/0",
         "REDIS_URL": f"redis://shop:{cache}@127.0.0.1:10107/0",
         "SECRET_KEY": vault.password("app/shop/secret_key"),

@@ -23,7 +23,7 @@ def of(**env: str) -> dict[str, str]:
 
 def test_a_program_that_wants_the_parts_of_a_url() -> None:
     found = of(PG="${DATABASE_USER}@${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}", PW="${DATABASE_PASSWORD}")
-    assert found["PG"] == "shop@127.0.0.1:6432/shop"
+    assert found["PG"] == "shop@127.0.0.1:6433/shop"
     assert found["PW"] == VAULT.password("postgres/app/shop")
     assert f":{found['PW']}@" in found["DATABASE_URL"]
 

@@ -4,15 +4,14 @@ import re
 
 import pytest
 
-from colonnade.components.app.recommended_keys import missing_keys
 from colonnade.components.shared.concurrency import Room, room
 from colonnade.spec import load
 from tests.golden.running_server import SITE
 from tests.sites import design_of, file_of
 
-WSGI = 'wsgi = "shop:app"\n'
-LIMITED = WSGI + "limit_requests = true\n"
-SESSIONS = LIMITED + 'database = { pool = "session", connections = 85 }\n'
+WSGI = 'wsgi = "shop:app"\nlimit_requests = false\n'
+LIMITED = 'wsgi = "shop:app"\ndatabase.pool = "transaction"\n'
+SESSIONS = 'wsgi = "shop:app"\ndatabase.connections = 85\n'
 
 
 def site_with(folder, keys):
@@ -63,9 +62,3 @@ def test_requests_leave_connections_for_two_generations_of_processes(tmp_path, c
 def test_three_web_servers_share_the_room_of_the_workers(tmp_path, keys, expected):
     layout = design_of(site_with(tmp_path, keys)).layout
     assert room(layout, layout.site.apps[0]) == expected
-
-
-@pytest.mark.parametrize(("keys", "count"), [(WSGI, 1), (LIMITED, 0), (WSGI + "limit_requests = false", 0)])
-def test_doctor_recommends_the_limit_until_the_spec_decides(tmp_path, keys, count):
-    hints = [problem.hint for problem in missing_keys(site_with(tmp_path, keys))]
-    assert hints.count("add limit_requests = true to [apps.web], then colonnade apply") == count

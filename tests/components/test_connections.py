@@ -33,7 +33,7 @@ def laid_out(gigabytes=2, apps=1, env=(), **database):
 
 @pytest.mark.parametrize("gigabytes", [1, 8, 256])
 @pytest.mark.parametrize("apps", [1, 7])
-@pytest.mark.parametrize("database", [{}, {"pool": "session"}, {"connections": 900}])
+@pytest.mark.parametrize("database", [{}, {"pool": "transaction"}, {"connections": 900}])
 def test_all_limits_fit_and_pools_leave_room_for_sessions(gigabytes, apps, database):
     layout = laid_out(gigabytes, apps, **database)
     assert sum(budget.limit for budget in budgets(layout).values()) <= database_connections(layout) - RESERVED
@@ -45,7 +45,7 @@ def test_all_limits_fit_and_pools_leave_room_for_sessions(gigabytes, apps, datab
 @pytest.mark.parametrize("limit", range(27, 46))
 def test_leases_and_jobs_have_pools_of_their_own_within_the_two_thirds(limit):
     site = with_every_alert()
-    app = replace(site.apps[0], database=Database(connections=limit))
+    app = replace(site.apps[0], database=Database("transaction", connections=limit))
     design = design_of(replace(site, apps=(app,)))
     pools = dict(re.findall(r"^(\S+) = .* dbname=web .*pool_size=(\d+)", file_of(design, "a", CONFIG), re.MULTILINE))
     assert budgets(design.layout)["web"].of_role == limit - 6
@@ -69,7 +69,7 @@ def test_a_limit_that_cannot_be_kept_is_refused(tmp_path, more, says):
 
 
 def test_commands_get_sessions_also_in_variables_that_the_spec_derives():
-    layout = laid_out(env=(("DB_PORT", "${DATABASE_PORT}"), ("OTHER", "x")))
+    layout = laid_out(pool="transaction", env=(("DB_PORT", "${DATABASE_PORT}"), ("OTHER", "x")))
     (app,) = layout.site.apps
     workers = dict(environment(layout, app))
     command = workers | dict(overrides(layout, app, Client.SESSIONS))

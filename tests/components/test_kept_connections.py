@@ -50,18 +50,18 @@ def test_only_an_open_connection_to_postgresql_without_a_transaction_leaves_its_
 
 def with_app(**keys):
     site = example("trio")
-    app = replace(site.apps[0], asgi=None, wsgi="shop:app", database=replace(site.apps[0].database, pool="session"))
+    app = replace(site.apps[0], asgi=None, wsgi="shop:app")
     return design_of(replace(site, apps=(replace(app, **keys),)))
 
 
 def test_two_generations_keep_at_most_two_thirds_of_the_connections():
-    design = with_app(limit_requests=True)
+    design = with_app()
     app = design.layout.site.apps[0]
     kept = kept_connections(design.layout, app)
     assert 1 < kept <= budgets(design.layout)[app.name].limit / 3 / (3 * app.workers)
 
 
-@pytest.mark.parametrize("keys", [{}, {"limit_requests": True, "concurrency": 8}])
+@pytest.mark.parametrize("keys", [{"limit_requests": False}, {"concurrency": 8}])
 def test_an_app_whose_threads_colonnade_has_not_chosen_keeps_all_connections(keys):
     layout = with_app(**keys).layout
     assert kept_connections(layout, layout.site.apps[0]) is None

@@ -113,11 +113,11 @@ def test_families_are_kept_apart() -> None:
 
 
 def test_the_user_opens_ports_to_the_outside() -> None:
-    opened = with_options(example("trio"), NftablesOptions(egress=("587/tcp", "514/udp")))
+    opened = with_options(example("trio"), NftablesOptions(egress=("25/tcp", "514/udp")))
     for site, open_ in ((example("trio"), False), (opened, True)):
         design = design_of(site)
         for server in site.servers:
-            assert passes(design, server, "output", "192.0.2.1", "tcp", 587) is open_
+            assert passes(design, server, "output", "192.0.2.1", "tcp", 25) is open_
             assert passes(design, server, "output", "192.0.2.1", "udp", 514) is open_
 
 

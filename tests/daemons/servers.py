@@ -71,7 +71,8 @@ def designed_site(folder: Path, names: str, more: str = "", app_keys: str = "") 
     placed = f"servers.lb = {{ {servers} }}\n{roles}servers.db = {list(names)}"
     placed = placed if len(names) == 2 else f"servers.all = {{ {servers} }}"
     spec = f'name = "shop"\ndomain = "shop.example.com"\n{placed}\n{more}'
-    (folder / "colonnade.toml").write_text(f'{spec}\n[apps.web]\npath = "."\ncommand = "serve"\n{app_keys}\n')
+    app = 'path = "."\ncommand = "serve"\ndatabase.pool = "transaction"'
+    (folder / "colonnade.toml").write_text(f"{spec}\n[apps.web]\n{app}\n{app_keys}\n")
     return design_of(load(folder / "colonnade.toml").site)
 
 

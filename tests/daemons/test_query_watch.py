@@ -22,10 +22,10 @@ from tests.daemons.test_pool import AS_POOL, AS_PROXY, add_app
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
-LIMITED = 'path = ".", wsgi = "shop:app", limit_requests = true, timeout = 2'
+LIMITED = 'path = ".", wsgi = "shop:app", timeout = 2'
 APPS = f"""
-apps.pooled = {{ {LIMITED}, prefix = "/pooled" }}
-apps.plain = {{ {LIMITED}, prefix = "/plain", database = {{ pool = "session" }} }}
+apps.pooled = {{ {LIMITED}, prefix = "/pooled", database.pool = "transaction" }}
+apps.plain = {{ {LIMITED}, prefix = "/plain" }}
 """
 LOCKS = "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND granted"
 ENDED = "terminating connection"

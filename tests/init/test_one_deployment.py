@@ -6,10 +6,8 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.init.foreign_values import foreign_host
-from colonnade.init.older_processes import process_findings
-from colonnade.spec import load
 from colonnade.spec.user_text import LARGEST
-from tests.init.projects import NODE, compose, django, flask, initialised, write
+from tests.init.projects import NODE, compose, django, flask, initialised
 
 APP = flask("flask\ngunicorn")
 IMAGE = "FROM python:3.13\n"
@@ -140,21 +138,6 @@ def test_herokus_way_to_stop_celery_is_left_out(tmp_path, prefix):
     }
     result = initialised(tmp_path, APP | files)
     assert (result.app["processes"], result.app.get("env")) == ({"worker": "celery -A tasks worker"}, None)
-    assert not list(process_findings(load(tmp_path / "colonnade.toml").site))
-
-
-@pytest.mark.parametrize(
-    "lines",
-    [
-        'processes.worker = "env REMAP_SIGTERM=SIGQUIT celery -A tasks worker"',
-        'processes.worker = "celery -A tasks worker"\nenv.REMAP_SIGTERM = "SIGQUIT"',
-    ],
-)
-def test_doctor_names_that_variable_in_an_older_spec(tmp_path, lines):
-    head = 'name = "shop"\ndomain = "a.example.com"\nservers.all.a = "203.0.113.2"\n[apps.web]\npath = "."\n'
-    spec = write(tmp_path, {"colonnade.toml": f'{head}wsgi = "app:app"\n{lines}'})
-    (finding,) = process_findings(load(spec).site)
-    assert "worker drops its running tasks at each deploy and failover" in str(finding)
 
 
 def test_no_command_needs_uv_or_poetry(tmp_path):

@@ -5,7 +5,6 @@ import json
 import pytest
 
 from colonnade.init.cron import calendar_of
-from colonnade.init.older_processes import process_findings
 from colonnade.init.older_settings import settings_findings
 from colonnade.spec import load
 from colonnade.spec.checks.schedules import check_schedule
@@ -45,8 +44,7 @@ def single_commands(app):
 def test_beat_is_one_process_with_once(tmp_path, files, command):
     result = initialised(tmp_path, CELERY | files)
     assert single_commands(result.app) == [command]
-    assert result.app["restart_after_failover"] and "intervals" in str(result.notes)
-    assert list(process_findings(load(tmp_path / "colonnade.toml").site)) == []
+    assert "intervals" in str(result.notes)
 
 
 def test_a_clock_runs_once_and_its_intervals_get_a_note(tmp_path):
@@ -62,8 +60,8 @@ def test_a_command_for_cron_stays_a_job(tmp_path):
 
 def test_one_consumer_of_huey_has_the_periodic_tasks_and_all_get_sigint(tmp_path):
     assert initialised(tmp_path, HUEY).app["processes"] == {
-        "queue": {"command": "python manage.py run_huey --no-periodic", "stop_signal": "SIGINT"},
-        "periodic": {"command": "python manage.py run_huey", "once": True, "stop_signal": "SIGINT"},
+        "queue": "python manage.py run_huey --no-periodic",
+        "periodic": {"command": "python manage.py run_huey", "once": True},
     }
 
 
@@ -128,29 +126,6 @@ def test_a_crontab_without_an_equal_calendar_is_not_guessed(schedule):
 def test_sqlalchemy_gets_a_note_unless_it_pings(tmp_path, call):
     assert "pool_pre_ping" in initialised(tmp_path / "a", flask("flask", FLASK + call % "")).text
     assert "pool_pre_ping" not in initialised(tmp_path / "b", flask("flask", FLASK + call % ", pool_pre_ping=1")).text
-
-
-def findings_with(folder, table, line):
-    head = 'name = "shop"\ndomain = "a.example.com"\nvip = "203.0.113.9"\n[servers]\n'
-    servers = 'all = { a = "203.0.113.2", b = "203.0.113.3", c = "203.0.113.4" }\n'
-    spec = folder / "colonnade.toml"
-    spec.write_text(f'{head}{servers}[apps.web]\npath = "."\ncommand = "serve"\n[apps.web.{table}]\n{line}\n')
-    return list(process_findings(load(spec).site))
-
-
-def test_doctor_gives_the_line_that_replaces_the_hourly_job(tmp_path):
-    command = f"timeout --preserve-status 3600 {BEAT} --schedule /tmp/celerybeat"
-    (finding,) = findings_with(tmp_path, "jobs", f'beat = {{ command = "{command}", at = "minutely", limit = 3600 }}')
-    assert "tasks with an interval of an hour or more have not run" in finding.problem
-    line = finding.hint.partition("apply: ")[2]
-    assert line == f'beat = {{ command = "{BEAT} {KEPT}", once = true }}'
-    assert findings_with(tmp_path, "processes", line) == []
-
-
-def test_doctor_names_both_faults_of_a_bare_huey(tmp_path):
-    repeats, drops = findings_with(tmp_path, "processes", 'queue = "python manage.py run_huey"')
-    assert repeats.problem == "queue runs each periodic task 3 times"
-    assert 'stop_signal = "SIGINT"' in drops.hint
 
 
 def test_doctor_names_connections_that_django_keeps_unchecked(tmp_path):

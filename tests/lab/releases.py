@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.model.site import Role
-from tests.lab.sites import COMMAND, LabSite
+from tests.lab.sites import COMMAND, POOLED, LabSite
 from tests.lab.traffic import traffic
 
 # At the end of a module of the app. A hang is an import that never comes to its end.
@@ -49,16 +49,22 @@ def edited(site: LabSite, module: str, text: str) -> AbstractContextManager[None
 
 
 def configured(site: LabSite, *lines: str) -> AbstractContextManager[None]:
-    """More keys of the app in the spec."""
-    text = re.sub(r"^\[apps\.web\]$", "\n".join(("[apps.web]", *lines)), site.spec.read_text(), flags=re.M)
+    """More keys of the app in the spec. They replace the app's own `watch`."""
+    text = site.spec.read_text()
+    if any(line.startswith("watch =") for line in lines):
+        text = re.sub(r"(?m)^watch = .*\n", "", text)
+    text = re.sub(r"^\[apps\.web\]$", "\n".join(("[apps.web]", *lines)), text, flags=re.M)
     return rewritten(site.spec, text)
 
 
 @contextmanager
 def applied(site: LabSite, tables: str) -> Iterator[None]:
     """More tables in the spec, and applied; afterwards the site is as it was too."""
+    text = site.spec.read_text()
+    if "[apps.web.database]" in tables:
+        text = text.replace(POOLED, "")
     try:
-        with rewritten(site.spec, f"{site.spec.read_text()}\n{tables}\n"):
+        with rewritten(site.spec, f"{text}\n{tables}\n"):
             site.run("apply", "-e", "lab", "--yes")
             yield
     finally:

@@ -27,6 +27,7 @@ from tests.lab.connections import Connections, complete
 
 T = TypeVar("T")
 EXAMPLES = Path(__file__).parents[2] / "examples"
+POOLED = 'database.pool = "transaction"\n'
 COMMAND = str(Path(sys.executable).with_name("colonnade"))
 # Patroni's floor for a lost server is 26 s; a rejoin, a re-synchronization and two slow cores come on top.
 PATIENCE = 120.0
@@ -162,8 +163,15 @@ def copied(example: str, folder: Path, more: str = "", examples: Path = EXAMPLES
             shutil.copytree(examples / name, folder / name, ignore=ignore)
     spec = folder / example / "colonnade.toml"
     renamed(spec)
-    spec.write_text(spec.read_text() + more)
+    text = pooled_and_quick(spec.read_text(), example) if examples == EXAMPLES else spec.read_text()
+    spec.write_text(text + more)
     return LabSite(spec)
+
+
+def pooled_and_quick(text: str, example: str) -> str:
+    """Puts each app on PgBouncer, whose hold of queries many tests assert, and shortens the watch of each deploy."""
+    watch = 5 if example == "guestbook" else 0
+    return re.sub(r"(?m)^\[apps\.\w+\]\n", rf"\g<0>{POOLED}watch = {watch}\n", text)
 
 
 def renamed(spec: Path) -> None:

@@ -159,6 +159,7 @@ def rules(*options: object) -> str:
         (VIRTUAL, 443, "the site, held by this server"),
         (OTHER_VIRTUAL, 443, "the site, held by another"),
         (INTERNET, 443, "the internet"),
+        (INTERNET, 587, "a mail provider"),
         (METADATA, 53, "DNS at a link-local address"),
         (METADATA_6, 53, "DNS at a link-local address, IPv6"),
     ],

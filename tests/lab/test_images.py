@@ -33,6 +33,7 @@ host = "{SHOP}"
 port = 3000
 health = "/index.html"
 start = 12
+drain = 30
 static = "assets"
 writable = ["spool"]
 uploads = "media"

@@ -76,7 +76,7 @@ EXPECTED = {"is_own": True, "offset": "+0200", "authorities": "/etc/ssl/certs", 
 def two_apps(site: LabSite) -> None:
     site.spec.write_text(f'name = "{site.name}"{SPEC}')
     (folder := site.spec.with_name("app")).mkdir()
-    (folder / "settings.py").write_text("EMAIL_HOST, EMAIL_PORT = 'smtp.example.com', 587")
+    (folder / "settings.py").write_text("EMAIL_HOST, EMAIL_PORT = 'smtp.example.com', 2525")
     for name in ("cache", "static"):
         (folder / name).mkdir()
         (folder / name / "first").write_text("shipped")
@@ -143,7 +143,7 @@ def test_visitors_write_nothing_to_the_daemons_journal(site: LabSite) -> None:
 
 
 def test_doctor_reads_the_effective_settings(site: LabSite) -> None:
-    assert "mail goes to smtp.example.com:587" in site.run("doctor", "-e", "lab", "-o", "json", check=False).stdout
+    assert "mail goes to smtp.example.com:2525" in site.run("doctor", "-e", "lab", "-o", "json", check=False).stdout
 
 
 def test_doctor_names_an_old_build(site: LabSite) -> None:

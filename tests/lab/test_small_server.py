@@ -33,6 +33,8 @@ health = "/healthz"
 migrate = "python -m guestbook.migrate"
 uploads = "media"
 canary = 0
+watch = 0
+cache.policy = "volatile-lru"
 """
 # Of each process: its unit, and kB that the kernel cannot drop. Pages of programs are page cache.
 PROCESSES = r"""

@@ -20,9 +20,10 @@ from tests.lua.proxy import POOLS, Proxy, write_files
 from tests.sites import design_of, with_options
 
 CLONE_NEWNET = 0x40000000
-APPS = """
-apps.web = { path = ".", command = "serve", page_cache = true }
-apps.api = { path = ".", command = "serve", prefix = "/api" }
+POOLED = 'path = ".", command = "serve", limit_requests = false, database.pool = "transaction"'
+APPS = f"""
+apps.web = {{ {POOLED}, page_cache = true }}
+apps.api = {{ {POOLED}, prefix = "/api" }}
 """
 
 

@@ -15,12 +15,12 @@ from tests.lua.workers import ONE_SERVER, Visit, begun, running_worker
 from tests.lua.workers import packages as packages
 
 pytestmark = pytest.mark.lab
-DEFAULT = 'path = ".", wsgi = "pages_app:wsgi", workers = 1, limit_requests = true'
+DEFAULT = 'path = ".", wsgi = "pages_app:wsgi", workers = 1'
 LIMITED = DEFAULT + ', concurrency = 5, long_requests = ["/poll"]'
 SITE = f"""{ONE_SERVER}
 apps.shop = {{ {LIMITED}, host = "a.example.com" }}
 apps.hasty = {{ {LIMITED}, host = "b.example.com", timeout = 2 }}
-apps.plain = {{ {DEFAULT}, host = "c.example.com", timeout = 10, database = {{ pool = "session", connections = 17 }} }}
+apps.plain = {{ {DEFAULT}, host = "c.example.com", timeout = 10, database.connections = 17 }}
 apps.brisk = {{ {LIMITED}, host = "e.example.com", timeout = 6 }}
 apps.live = {{ {LIMITED.replace("wsgi", "asgi")}, host = "d.example.com" }}
 """

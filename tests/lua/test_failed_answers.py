@@ -10,8 +10,8 @@ from tests.lua.workers import packages as packages
 
 pytestmark = pytest.mark.lab
 SITE = f"""{ONE_SERVER}
-apps.granian = {{ path = ".", wsgi = "pages_app:wsgi", host = "a.example.com", workers = 1 }}
-apps.limited = {{ path = ".", wsgi = "pages_app:wsgi", host = "b.example.com", workers = 1, limit_requests = true }}
+apps.granian = {{ path = ".", wsgi = "pages_app:wsgi", host = "a.example.com", workers = 1, limit_requests = false }}
+apps.limited = {{ path = ".", wsgi = "pages_app:wsgi", host = "b.example.com", workers = 1 }}
 apps.gunicorn = {{ path = ".", wsgi = "pages_app:wsgi", host = "c.example.com", workers = 1, server = "gunicorn" }}
 """
 FAILURES = ("rows=0&end=error", "rows=50&end=error", "rows=50&end=text", "rows=50&end=error&length=400")

@@ -11,7 +11,7 @@ from tests.lua.workers import packages as packages
 
 pytestmark = pytest.mark.lab
 SITE = f"""{ONE_SERVER}
-apps.shop = {{ path = ".", wsgi = "pages_app:wsgi", host = "a.example.com", workers = 1 }}
+apps.shop = {{ path = ".", wsgi = "pages_app:wsgi", host = "a.example.com", workers = 1, limit_requests = false }}
 """
 BURST, GRANIAN_IDLE = 100, 30
 

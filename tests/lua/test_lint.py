@@ -10,7 +10,7 @@ from tests.sites import ROOT
 
 pytestmark = pytest.mark.lab
 READS = "consistent"
-SITE = running_server.SITE + 'apps.shop = { path = ".", wsgi = "shop:app", prefix = "/shop", limit_requests = true }'
+SITE = running_server.SITE + 'apps.shop = { path = ".", wsgi = "shop:app", prefix = "/shop" }'
 
 
 def test_luacheck_finds_nothing(design, tmp_path):

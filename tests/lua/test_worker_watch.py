@@ -23,12 +23,12 @@ from tests.lua.workers import packages as packages
 
 pytestmark = pytest.mark.lab
 APPS = {
-    "granian": 'wsgi = "pages_app:wsgi"',
-    "gunicorn": 'wsgi = "pages_app:wsgi", server = "gunicorn"',
-    "asgi": 'asgi = "pages_app:asgi"',
-    "uvicorn": 'asgi = "pages_app:asgi", server = "uvicorn"',
-    "single": 'wsgi = "pages_app:wsgi", concurrency = 1',
-    "limited": 'wsgi = "pages_app:wsgi", concurrency = 4, limit_requests = true',
+    "granian": 'wsgi = "pages_app:wsgi", limit_requests = false',
+    "gunicorn": 'wsgi = "pages_app:wsgi", server = "gunicorn", limit_requests = false',
+    "asgi": 'asgi = "pages_app:asgi", limit_requests = false',
+    "uvicorn": 'asgi = "pages_app:asgi", server = "uvicorn", limit_requests = false',
+    "single": 'wsgi = "pages_app:wsgi", concurrency = 1, limit_requests = false',
+    "limited": 'wsgi = "pages_app:wsgi", concurrency = 4',
 }
 SITE = ONE_SERVER + "".join(
     f'apps.{name} = {{ path = ".", host = "{name}.example.com", {keys} }}\n' for name, keys in APPS.items()

@@ -233,7 +233,8 @@ def test_a_file_of_form_1_is_taken_over(loaded: Loaded) -> None:
     root = plain(loaded.secrets_path.read_bytes())["root"]
     old = {"version": 1, "values": {"API_KEY": "a"}, **{key: root[key] for key in ("site_key", "ca_key", "ca_cert")}}
     loaded.secrets_path.write_bytes(sealed(json.dumps(old).encode()))
-    assert open_vault(loaded, NOW) == replace(before, values=(("API_KEY", "a"),), shared_ca=True)
+    assert before.secret_key_length == 64
+    assert open_vault(loaded, NOW) == replace(before, values=(("API_KEY", "a"),), shared_ca=True, secret_key_length=32)
     set_secret(loaded, "API_KEY", "b")
     assert plain(loaded.secrets_path.read_bytes())["version"] == 3
     assert open_vault(loaded, NOW).site_key == before.site_key

@@ -26,7 +26,7 @@ async def database_notes(layout: Layout, fleet: Fleet, actual: Mapping[str, Actu
         server.name: actual[server.name].files.get(SQL) for server in layout.with_role(Role.DB) if server.name in actual
     }
     hashes = {name: file[0] for name, file in files.items() if file}
-    has_keys = any(app.database.locale or app.database.extensions for app in apps.values())
+    has_keys = any(app.database.locale is not None or app.database.extensions for app in apps.values())
     if not hashes or not (has_keys or set(hashes.values()) != {File(SQL, roles_sql(layout)).sha256}):
         return ()
     # The database of a new app is not there yet, and a note is no reason to fail.
@@ -41,10 +41,10 @@ async def database_notes(layout: Layout, fleet: Fleet, actual: Mapping[str, Actu
 def differences(app: App, locale: str | None, created: Iterable[str]) -> Iterator[str]:
     """Yields a line for each way in which the app's database differs from the spec: its locale, and its extensions."""
     table = f"[apps.{app.spec_name}.database]"
-    if app.database.locale and app.database.locale.lower() != (locale or "").lower():
+    if app.database.locale is not None and app.database.locale.lower() != (locale or "").lower():
         yield (
             f"the database of {app.name} sorts text by {locale or 'code point'} and keeps that order: locale = "
-            f'"{app.database.locale}" in {table} is for a new one. `db export` and `db import` make a new one'
+            f'"{app.database.locale or "C"}" in {table} is for a new one. `db export` and `db import` make a new one'
         )
     for name in created:
         is_everywhere = name in extensions() and extensions()[name].is_on_every_server

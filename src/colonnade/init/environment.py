@@ -7,6 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 
 from colonnade.components.app.api import REFERENCES, SET
+from colonnade.components.nftables.api import NftablesOptions
 from colonnade.design.mail_ports import mail_port
 from colonnade.init import questions
 from colonnade.init.account import Entry
@@ -139,10 +140,10 @@ def _without_file(app: FoundApp, variable: Variable) -> Variable:
 
 
 def open_mail_port(app: FoundApp, name: str, value: str, source: str) -> None:
-    """Adds the mail port that the variable names, if any, to the app's outgoing ports."""
-    if number := mail_port(name, value):
-        port = f"{number}/tcp"
-        app.egress = list(dict.fromkeys((*app.egress, port)))
+    """Adds the mail port that the variable names to the outgoing ports, unless it is open by default."""
+    number, default = mail_port(name, value), NftablesOptions().egress
+    if number and (port := f"{number}/tcp") not in default:
+        app.egress = list(dict.fromkeys((*default, *app.egress, port)))
         app.account.declare("port", f"{port} for mail", source).use("firewall.egress")
 
 

@@ -69,8 +69,7 @@ class FoundApp:
     """The keys of a process or a job beside its command, by a key such as `processes.beat`."""
     copies: dict[str, int] = field(default_factory=dict)
     """How many copies of a process the project declares for the whole site, by the same key."""
-    database: dict[str, Any] = field(default_factory=lambda: {"pool": "session", "locale": "en-US"})
-    cache: dict[str, bool] = field(default_factory=dict)
+    database: dict[str, Any] = field(default_factory=dict)
     egress: list[str] = field(default_factory=list)
     """The ports for `egress` in `[firewall]`."""
     checked_ports: list[tuple[int, str]] = field(default_factory=list)

@@ -11,9 +11,10 @@ from colonnade.init.account import Entry
 from colonnade.init.foreign_values import LOSES_TASKS, REMAP_SIGTERM, REMAPS_SIGTERM
 from colonnade.init.found_app import FoundApp
 from colonnade.init.process_options import NOTHING, Declared, add_options
-from colonnade.init.schedulers import BEAT, is_one_pass, is_scheduler
+from colonnade.init.schedulers import is_one_pass
 from colonnade.init.shell_steps import RUNNER, in_foreground
 from colonnade.init.start_scripts import command_behind
+from colonnade.spec.known_commands import BEAT, is_scheduler
 
 DESTRUCTIVE = re.compile(
     r"(?<![a-z])(?:seed(?:s|er)?|reset|flush(?:all|db)?|drop(?:db)?|truncate|wipe|purge|destroy|fresh|loaddata"

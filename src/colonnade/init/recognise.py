@@ -42,7 +42,6 @@ from colonnade.init.python_needs import (
 from colonnade.init.python_version import add_python
 from colonnade.init.read_deployment import list_unread, read_files
 from colonnade.init.request_limits import add_request_limits
-from colonnade.init.services import add_queue
 from colonnade.init.settings_modules import SETTINGS, settings_chain, settings_module
 from colonnade.init.site_values import database_url
 from colonnade.init.sources import DEVELOPERS, Module, named_from, read_modules
@@ -75,7 +74,6 @@ def recognise(root: Path, wanted: str | None = None) -> FoundApp | None:
 def _add_needs_of_any_app(app: FoundApp, root: Path) -> None:
     texts = read_project(root, list(app.deployment.files))
     manifests = read_manifests(app, root)
-    add_queue(app, root)
     add_database(app, texts, manifests)
     add_request_limits(app, manifests)
     name_variables(app)

@@ -1,4 +1,4 @@
-"""The keys for an app's requests that its packages call for: beside `limit_requests`, and `sticky`."""
+"""The keys for an app's requests that its packages call for: `long_requests`, `concurrency` and `sticky`."""
 
 from __future__ import annotations
 
@@ -26,5 +26,5 @@ def add_request_limits(app: FoundApp, manifests: Mapping[str, str]) -> None:
             app.is_sticky = True
             app.account.declare("setting", f"sessions of {package_with_sessions[0]}", source).use("sticky")
     is_asgi = "asgi" in app.keys or "asgi" in app.keys.get("command", "")
-    if app.framework == "Django" and is_asgi and app.database["pool"] == "session":
+    if app.framework == "Django" and is_asgi and "pool" not in app.database:
         app.concurrency = DJANGO_REQUESTS

@@ -5,33 +5,23 @@ from __future__ import annotations
 import re
 
 from colonnade.init.found_app import FoundApp
-
-SCHEDULER = re.compile(
-    r"(?<![a-z])(?:(?:celery)?beat|(?:rq|(?:run)?ap|run)?sched(?:uler?)?|(?:rq)?crond?|clock(?:work)?|periodiq"
-    r"|supercronic)(?![a-z])"
+from colonnade.spec.known_commands import (
+    BEAT,
+    EMBEDDED_BEAT,
+    HUEY,
+    has_embedded_beat,
+    is_periodic_huey,
+    is_scheduler,
 )
+
 ONE_PASS = re.compile(r"schedule:run|\bruncrons\b|\bcron\.php\b|\bcron event run\b")
 """Commands that do what is due, and end. Cron starts them each minute."""
 LOOP = re.compile(r"\b(?:while|until) ")
-BEAT = re.compile(r"\bcelery\b(?:(?! worker -)[^;&|])*? beat(?![\w.-])")
-CELERY_WORKER = re.compile(r"\bcelery\b[^;&|]*? worker(?![\w.-])")
-EMBEDDED_BEAT = re.compile(r" (?:--beat|-(E?)B(E?))(?![\w-])")
 OF_BEAT = re.compile(r" (?:-[AbsSl]|--(?:app|broker|config|workdir|schedule|scheduler|loglevel))[ =]\S+")
 SCHEDULE_FILE = re.compile(r""" (?:-s|--schedule(?:-filename)?)[ =][^\s'";]+""")
 KEPT_SCHEDULE = " --schedule ${COLONNADE_STATE:-/tmp}/celerybeat"
-HUEY = re.compile(r"\b(?:run_huey|djangohuey|huey_consumer(?:\.py)?)(?![\w.-])")
-NOT_PERIODIC = re.compile(r" (?:-n|--no-periodic)(?![\w-])")
-GRACEFUL_TERM = re.compile(r"(?i) (?:-g|--graceful-signal)[ =](?:SIG)?TERM\b")
 BY_THE_CLOCK = re.compile(r"schedule:|crond|supercronic|periodiq|rq-?scheduler|celery.* worker|sidekiq")
 """Schedulers that run tasks at times of day, so that a restart delays no task."""
-
-
-def is_scheduler(name: str, command: str) -> bool:
-    """Returns whether a process's name or command says that it schedules. Options and names of queues do not count."""
-    if CELERY_WORKER.search(command) and not BEAT.search(command):
-        return has_embedded_beat(command)
-    words = re.sub(r" (?:-Q|-q|--queues?|--schedule)[ =]\S+| --\S+", "", f"{name} {command}")
-    return bool(SCHEDULER.search(words.lower()))
 
 
 def is_one_pass(command: str) -> bool:
@@ -46,22 +36,6 @@ def with_kept_schedule(command: str) -> str:
     return command[: beat.end()] + KEPT_SCHEDULE + SCHEDULE_FILE.sub("", command[beat.end() :])
 
 
-def has_embedded_beat(command: str) -> bool:
-    """Returns whether the command is a Celery worker that also runs the scheduler."""
-    worker = CELERY_WORKER.search(command)
-    return bool(worker and EMBEDDED_BEAT.search(command, worker.end()))
-
-
-def is_periodic_huey(command: str) -> bool:
-    consumer = HUEY.search(command)
-    return bool(consumer and not NOT_PERIODIC.search(command, consumer.end()))
-
-
-def needs_sigint(command: str) -> bool:
-    """Returns whether the command is Huey's consumer, which drops its task at SIGTERM."""
-    return bool(HUEY.search(command)) and not GRACEFUL_TERM.search(command)
-
-
 def place_schedulers(app: FoundApp) -> None:
     """Gives each scheduler a process with `once`. A second call changes nothing."""
     for name, command in tuple(app.processes.items()):
@@ -70,11 +44,8 @@ def place_schedulers(app: FoundApp) -> None:
         elif is_periodic_huey(command):
             _separate_huey(app, name)
     for name, command in app.processes.items():
-        options = app.options[f"processes.{name}"]
-        if needs_sigint(command):
-            options.setdefault("stop_signal", "SIGINT")
         if is_scheduler(name, command):
-            options["once"] = True
+            app.options[f"processes.{name}"]["once"] = True
             app.processes[name] = with_kept_schedule(command)
             _note_intervals(app, name, command)
 

@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import re
-from pathlib import Path, PurePosixPath
 
 from colonnade.components.shared.postgres.extensions import OTHER_NAMES, STATISTICS, extensions
 from colonnade.init import questions
-from colonnade.init.documents import read_text
 from colonnade.init.found_app import FoundApp
 
 ROLES = {
@@ -25,10 +23,6 @@ REPLACED = {
     "cache": "the site's Valkey",
     "proxy": "the site's load balancers and web servers",
 }
-QUEUE_WORKER = re.compile(
-    r"\b(celery|rq|rqworker|(run)?dramatiq|(run_)?huey(_consumer)?|qcluster|arq|sidekiq|resque|horizon|queue:work)\b"
-)
-QUEUE_PACKAGE = re.compile(r'"(bull|bullmq|bee-queue)"\s*:')
 
 
 def role_of(image: str) -> str | None:
@@ -81,15 +75,3 @@ def add_pooler_setting(app: FoundApp, name: str, source: str) -> None:
     if not app.account.used_for("database.pool"):
         app.database["pool"] = "transaction"
         app.account.declare("setting", name, source).use("database.pool")
-
-
-def add_queue(app: FoundApp, root: Path) -> None:
-    """Makes the cache a queue if a worker's command or a package of Node.js shows a queue."""
-    for name, command in app.processes.items():
-        if QUEUE_WORKER.search(command):
-            app.cache["queue"] = True
-            app.account.declare("setting", f"queue of {name}", "its processes").use("cache.queue")
-    file = PurePosixPath(app.path, "package.json")
-    if package := QUEUE_PACKAGE.search(read_text(root / file)):
-        app.cache["queue"] = True
-        app.account.declare("setting", package[1], str(file)).use("cache.queue")

@@ -26,18 +26,11 @@ TABLES = {
     "processes": "",
     "jobs": "",
     "database": "",
-    "cache": "",
 }
 """The tables below `[apps.web]`, each with its comment."""
 DEFAULTS = {
-    "secret_key_length": "# of SECRET_KEY; a change logs visitors out",
-    "restart_after_failover": "# processes restart gracefully when a failover has cut their connections",
-    "limit_requests": "# overload gets a quick 503, a slow page leaves room for the others, queries end after timeout",
-    "watch": "# seconds; a release that fails visitors more often than the old release goes back",
     "static_immutable": "# each file has a hash in its name, so browsers keep it for a year",
     "concurrency": "# requests of a worker at once, each with its own connection to the database",
-    "database.pool": '# as a plain PostgreSQL; "transaction" serves more workers, without session locks, LISTEN or SET',
-    "database.locale": "# sorts text as hosted databases do; only a new database gets it",
 }
 """Comments of keys that no file of the project states."""
 
@@ -63,23 +56,17 @@ def app_table(app: FoundApp) -> dict[str, Any]:
         "static_immutable": app.has_hashed_static,
         "packages": list(app.packages),
         "timeout": app.timeout,
-        "limit_requests": True,
-        "watch": 30,
         "concurrency": app.concurrency,
         "long_requests": list(app.long_requests),
         "sticky": app.is_sticky,
         "uploads": app.uploads and {"path": app.uploads, **url},
         "secrets": list(app.secrets),
         "build_secrets": list(app.build_secrets),
-        # The default stays 32, because another length is another key for the apps that run.
-        "secret_key_length": _reads_secret_key(app) and 64,
-        "restart_after_failover": bool(app.processes),
         "build_args": dict(app.build_args),
         "env": dict(app.env),
         "processes": {name: _process(app, name) for name in app.processes},
         "jobs": {name: _job(app, name) for name in app.jobs},
         "database": dict(app.database),
-        "cache": dict(app.cache),
     }
     return {
         "path": app.path,
@@ -96,11 +83,6 @@ def _process(app: FoundApp, name: str) -> str | dict[str, Any]:
 
 def _job(app: FoundApp, name: str) -> dict[str, Any]:
     return {"command": app.jobs[name], "at": "minutely", **app.options[f"jobs.{name}"]}
-
-
-def _reads_secret_key(app: FoundApp) -> bool:
-    names = {entry.name for entry in app.account.entries}
-    return app.framework == "Django" or "SECRET_KEY" in names or "${SECRET_KEY}" in str(app.env)
 
 
 def _lines(app: FoundApp) -> Iterator[str]:

@@ -88,8 +88,6 @@ def _celery(app: FoundApp, modules: tuple[Module, ...], scheduled: bool) -> None
         if any("celery" in imported for imported in _imports(modules)):
             question = questions.not_started("processes.queue", "celery -A MODULE worker")
             app.account.declare("process", "Celery", app.framework).ask(question)
-            app.cache["queue"] = True
-            app.account.declare("setting", "queue of Celery", "the source").use("cache.queue")
         return
     module, name = apps[0]
     place = module.name if name in ("app", "celery") else f"{module.name}:{name}"

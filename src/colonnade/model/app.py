@@ -114,15 +114,20 @@ class Cache:
 class Database:
     """An application's database, and how it connects to it."""
 
-    pool: str = "transaction"
+    pool: str = "session"
     """`session` or `transaction`: what DATABASE_URL is for workers and processes."""
     connections: int | None = None
     """A share of the servers' when None."""
     extensions: tuple[str, ...] = ()
     locale: str | None = None
-    """ICU's name. Only a new database gets it."""
+    """ICU's name, or "" for the order of code points. None: a database keeps its order, and a new one gets `en-US`."""
     schemas: tuple[str, ...] = ()
     readers: tuple[Reader, ...] = ()
+
+    @property
+    def first_locale(self) -> str:
+        """Returns the locale with which `apply` creates the database."""
+        return "en-US" if self.locale is None else self.locale
 
 
 @dataclass(frozen=True, slots=True)
@@ -251,7 +256,7 @@ class App:
     """A cookie keeps each visitor with one worker."""
     timeout: int = 60
     """Seconds it may take to begin an answer, and between two parts of one."""
-    limit_requests: bool = False
+    limit_requests: bool = True
     """Its work in flight is bounded, and ends soon after `timeout`: see docs/design/overload.md."""
     concurrency: int | None = None
     """Requests that a worker handles at once; components/shared/concurrency.py derives it when None."""
@@ -271,7 +276,7 @@ class App:
     """Seconds until a new release's first healthy answer."""
     canary: int = 5
     """Seconds that it has to stay healthy on the first server before another gets it."""
-    watch: int = 0
+    watch: int = 30
     """Seconds for which it then serves visitors there, beside the old release."""
     migrate_limit: int = 600
     """Seconds after which a migration is ended."""
@@ -282,9 +287,10 @@ class App:
     developers: tuple[Developer, ...] = ()
     env: tuple[tuple[str, str], ...] = ()
     secrets: tuple[str, ...] = ()
-    secret_key_length: int = 32
+    secret_key_length: int | None = None
+    """The vault's when None."""
     processes: tuple[Process, ...] = ()
-    restart_after_failover: bool = False
+    restart_after_failover: bool = True
     """The default of its processes."""
     jobs: tuple[Job, ...] = ()
     database: Database = field(default_factory=Database)
@@ -294,8 +300,6 @@ class App:
     servers: tuple[str, ...] = ()
     """The name of the server with its disk. Other apps have workers on each app server that is not dedicated."""
     drill: Pages = field(default_factory=Pages)
-    stated: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
-    """The keys that the spec gives a value."""
     position: int = 0
     """Ports are derived from it. In a layout it stays with the app's name: see design/ports.py."""
     renamed_to: str | None = None

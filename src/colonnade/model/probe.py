@@ -65,6 +65,8 @@ class ProbeFacts:
     """Unix time."""
     old_copies: Mapping[str, int] | None = None
     """Of each replaced unit that still finishes its work: the Unix time at which it was replaced."""
+    killed_copies: Mapping[str, int] | None = None
+    """Of each unit of a process that was killed at the end of its `drain` in the last day: the Unix time."""
     at_limit: str | None = None
     """A sentence about an app that has reached a limit, and works all the same."""
     uploads_of: str | None = None

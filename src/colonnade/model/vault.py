@@ -42,6 +42,8 @@ class Vault:
     """How often the password of a purpose was rotated alone."""
     site_rotations: int = 0
     """How often all secrets were rotated together."""
+    secret_key_length: int = field(default=32, kw_only=True)
+    """Of the SECRET_KEY of each app whose spec names no length."""
     former: tuple[tuple[str, str], ...] = field(default=(), repr=False)
     """Passwords by purpose that are accepted for some time after their rotation."""
     revision: int = 0

@@ -20,7 +20,9 @@ from colonnade.spec.checks import app_hosts, app_names, images, placement, uploa
 from colonnade.spec.checks.problems import Problem, nearest
 from colonnade.spec.checks.schedules import ScheduleError, check_schedule
 from colonnade.spec.clock_changes import replacement_times
+from colonnade.spec.known_commands import runs_schedule, stop_signal_of
 from colonnade.spec.paths import is_folder, resolve
+from colonnade.spec.tables.app_background import ProcessTable
 from colonnade.spec.tables.app_folders import UploadsTable
 from colonnade.spec.tables.app_services import DatabaseTable
 from colonnade.spec.tables.apps import AppTable
@@ -31,6 +33,8 @@ WAYS = ("asgi", "wsgi", "command")
 RUNS = {"granian": ("asgi", "wsgi"), "gunicorn": ("wsgi",), "uvicorn": ("asgi",)}
 """What each application server can run as it comes."""
 
+PROCESS_DRAIN = 3600
+"""Seconds for an old copy of a process to finish its task."""
 LARGEST_PAGE = 14_000
 """Bytes: HAProxy's buffer of 16 kB less the headers."""
 
@@ -138,7 +142,7 @@ def _limits(app: AppTable, keys: Keys) -> Iterator[Problem]:
     """Yields a problem for each key that has no effect without `limit_requests`."""
     if app.limit_requests:
         return
-    text, hint = "has no effect without limit_requests", "add limit_requests = true"
+    text, hint = "has no effect with limit_requests = false", "remove one of the two"
     if app.long_requests:
         yield Problem((*keys, "long_requests"), text, hint, at_key=True)
     if app.concurrency and not app.wsgi:
@@ -178,7 +182,20 @@ def build(apps: Mapping[str, AppTable], folder: Path, timeout: int, site: str) -
 def _database(app: str, table: DatabaseTable) -> Database:
     """Builds an app's database settings, with its readers, from the table in the spec."""
     readers = tuple(Reader(app, name, **reader.model_dump()) for name, reader in sorted(table.readers.items()))
-    return Database(**table.model_dump(exclude={"readers"}), readers=readers)
+    locale = "" if table.locale == "C" else table.locale
+    return Database(**table.model_dump(exclude={"readers", "locale"}), locale=locale, readers=readers)
+
+
+def _process(name: str, table: ProcessTable, app: AppTable) -> Process:
+    """Builds a process. The defaults of `once` and `stop_signal` follow from its name and command."""
+    defaults = {"once": runs_schedule(name, table.command), "stop_signal": stop_signal_of(table.command)}
+    process = Process(name, **defaults | table.model_dump(exclude_none=True), stated=frozenset(table.model_fields_set))
+    if process.once:
+        return replace(process, overlap=True)
+    # No deploy waits for such a process, so a long time costs nothing.
+    if process.overlap and not process.drain and "drain" not in app.model_fields_set:
+        return replace(process, drain=PROCESS_DRAIN)
+    return process
 
 
 def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) -> App:
@@ -201,10 +218,7 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
         timeout=app.timeout or timeout,
         env=tuple(sorted(app.env.items())),
         developers=tuple(Developer(*line) for line in sorted(app.developers.items())),
-        processes=tuple(
-            Process(name, **process.model_dump(exclude_none=True), stated=frozenset(process.model_fields_set))
-            for name, process in sorted(app.processes.items())
-        ),
+        processes=tuple(_process(name, process, app) for name, process in sorted(app.processes.items())),
         jobs=tuple(
             Job(name, job.command, zoned(job.at), job.limit, replacement_times(zoned(job.at)), job.servers or ())
             for name, job in sorted(app.jobs.items())
@@ -218,7 +232,6 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
         page_cache_ignore=Ignored(**app.page_cache_ignore.model_dump()),
         drill=Pages(**app.drill.model_dump()),
         maintenance=read_text(code / app.maintenance) if app.maintenance and is_folder(code) else None,
-        stated=frozenset(app.model_fields_set),
         position=position,
         **plain,
     )

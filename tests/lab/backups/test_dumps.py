@@ -79,7 +79,7 @@ def test_what_is_refused_changes_nothing(site: LabSite, dump: str, message: str)
 def test_a_dump_from_heroku_loads(site: LabSite) -> None:
     ask(site, "ALTER DATABASE web SET timezone = 'Asia/Tokyo'")
     loaded = site.run("db", "import", str(HEROKU), "-e", "lab", "--yes").stderr
-    assert "sorted text by en_US.UTF-8" in loaded and 'locale = "en-US"' in loaded and "event triggers" in loaded
+    assert "sorted text" not in loaded and "event triggers" in loaded
     assert ask(site, "SELECT note FROM users WHERE email = 'ADA@example.com'") == "GRANT ALL ON users TO u8f2k;"
     assert "OWNER TO u8f2k" in ask(site, "SELECT prosrc FROM pg_proc WHERE proname = 'hand_over'")
     assert ask(site, "SHOW timezone") == "Asia/Tokyo"

@@ -27,7 +27,7 @@ SELECT topology.CreateTopology('roads', 4326)"""
 
 @pytest.fixture(scope="module", autouse=True)
 def extended(site: LabSite) -> Iterator[None]:
-    with applied(site, f'[apps.web.database]\nextensions = {NAMES}\nlocale = "en-US"'):
+    with applied(site, f'[apps.web.database]\nextensions = {NAMES}\nlocale = "C"\npool = "transaction"'):
         site.await_verdict()
         ask(site, PLACES)
         yield
@@ -42,14 +42,14 @@ def test_every_database_server_has_them(site: LabSite) -> None:
 
 
 def test_a_database_keeps_its_order_until_an_import_replaces_it_with_all_that_extensions_have(site: LabSite) -> None:
-    assert ask(site, SORTED) == "Zoe adam bob Émile"
-    assert "sorts text by code point and keeps that order" in site.run("plan", "-e", "lab").stderr
+    assert ask(site, SORTED) == "adam bob Émile Zoe"
+    assert "sorts text by en-US and keeps that order" in site.run("plan", "-e", "lab").stderr
     count = ask(site, COUNT)
     ask(site, "SELECT cron.schedule('0 3 * * *', 'VACUUM')")
     site.run("db", "export", "places.dump", "-e", "lab")
     imported = site.run("db", "import", "places.dump", "-e", "lab", "--yes").stderr
-    assert "will sort by en-US" in imported and "jobs of pg_cron" in imported
-    assert [ask(site, question) for question in (SORTED, NEAREST, COUNT)] == ["adam bob Émile Zoe", "near", count]
+    assert "will sort by code point" in imported and "jobs of pg_cron" in imported
+    assert [ask(site, question) for question in (SORTED, NEAREST, COUNT)] == ["Zoe adam bob Émile", "near", count]
     assert ask(site, "SELECT auth_name FROM spatial_ref_sys WHERE srid = 990001") == "own"
     assert ask(site, "SELECT name FROM topology.topology") == "roads"
     assert ask(site, "SELECT count(*) FROM cron.job") == "0"

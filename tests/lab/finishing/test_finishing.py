@@ -85,6 +85,7 @@ def test_celery_finishes_its_tasks_behind_a_variable_and_a_script_and_status_lis
     until(lambda: old_copies(shop) == {"web-holder"}, "Celery does not end")
     # Its `drain` is over.
     assert log().count("short got SIGTERM") == 1 and "short finished" not in log()
+    assert re.search(r"web-short@1\S* on a was killed before it had finished", shop.run("status", check=False).stdout)
 
 
 def test_old_copies_that_hold_the_connections_are_named_and_killed(shop, log):

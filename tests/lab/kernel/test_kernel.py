@@ -40,6 +40,8 @@ asgi = "guestbook.main:app"
 health = "/healthz"
 migrate = "python -m guestbook.migrate"
 canary = 0
+watch = 0
+database.pool = "transaction"
 """
 GROUPS = "/sys/fs/cgroup/system.slice"
 PSQL = "runuser -u postgres -- psql -AtqX"

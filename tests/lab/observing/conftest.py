@@ -25,6 +25,8 @@ health = "/healthz"
 metrics = "/metrics"
 migrate = "python -m guestbook.migrate"
 canary = 0
+watch = 0
+database.pool = "transaction"
 
 [apps.plain]
 path = "plain"
@@ -33,6 +35,8 @@ port = {port}
 host = "plain.example.com"
 metrics = "/internal/stats"
 canary = 0
+watch = 0
+database.pool = "transaction"
 drain = 2
 """
 FORWARD = """

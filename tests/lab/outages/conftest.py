@@ -1,13 +1,12 @@
 """One Django project as several apps, on a server of 8 GB.
 
 web, api            as `init` writes the app, under WSGI and under ASGI
-older, olderapi     the same without `limit_requests`
+older, olderapi     the same with `limit_requests = false`
 assistant           `web` with `long_requests`
 """
 
 from __future__ import annotations
 
-import re
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
@@ -25,7 +24,7 @@ domain = "web.example.com"
 servers.all.a = { address = "203.0.113.11", memory = "8G" }
 """
 DRILL = '[apps.web.drill]\nread = "/catalogue"\nrate = 8\n'
-LIMITED = "limit_requests = true"
+UNLIMITED = "limit_requests = false"
 
 
 def new_site(folder: Path) -> LabSite:
@@ -43,10 +42,10 @@ def new_site(folder: Path) -> LabSite:
     web = f"\n[apps.web]\ntimeout = {TIMEOUT}" + site.spec.read_text().partition("\n[apps.web]")[2]
     api = web.replace('wsgi = "shop.wsgi', 'asgi = "shop.asgi')
     others = [
-        _copied(web, "older", ""),
-        _copied(api, "api", LIMITED),
-        _copied(api, "olderapi", ""),
-        _copied(web, "assistant", f'{LIMITED}\nlong_requests = ["/wait/long/"]'),
+        _copied(web, "older", UNLIMITED),
+        _copied(api, "api", ""),
+        _copied(api, "olderapi", UNLIMITED),
+        _copied(web, "assistant", 'long_requests = ["/wait/long/"]'),
     ]
     site.spec.write_text(SITE + web + DRILL + "".join(others))
     renamed(site.spec)
@@ -54,8 +53,8 @@ def new_site(folder: Path) -> LabSite:
 
 
 def _copied(tables: str, name: str, limits: str) -> str:
-    """Returns the tables of `web` for another app, with these lines in place of `limit_requests`."""
-    with_host = re.sub(r"(?m)^limit_requests = .*", f'host = "{name}.example.com"\n{limits}', tables)
+    """Returns the tables of `web` for another app, with these lines added."""
+    with_host = tables.replace("[apps.web]\n", f'[apps.web]\nhost = "{name}.example.com"\n{limits}\n')
     return with_host.replace("[apps.web", f"[apps.{name}")
 
 

@@ -46,8 +46,7 @@ def write_site(project: Path) -> LabSite:
     with (project / "colonnade_settings.py").open("a") as settings:
         settings.write(router)
     (keys,) = re.findall(r"```toml\n(.*?)```", PAGE, re.S)
-    postgres, pool = keys.split("[apps.web.database]\n")
-    site.spec.write_text(re.sub(r"(?m)^pool = .*\n", pool, site.spec.read_text()) + postgres)
+    site.spec.write_text(site.spec.read_text() + keys)
     renamed(site.spec)
     return site
 

@@ -93,7 +93,7 @@ def test_a_changed_process_restarts_nothing_else(trial):
         "missing_library": {"answers 500": "", "the library libvips.so.42": 'packages = ["libvips42"]'},
         "write": {"answers 500": "", "cannot write exports": "write below media"},
         "sqlite_file": {"SQLite database media/tasks.db open for writing": "DATABASE_URL"},
-        "mail": {"answers 500": "", "cannot connect to smtp.example.com:587": 'egress = ["587/tcp"]'},
+        "mail": {"answers 500": "", "cannot connect to smtp.example.com:2525": '"587/tcp", "2525/tcp"]'},
         "health": {"the health page /healthz uses the database": "health = "},
         "static_file": {"/assets/site.js answers 404": 'static = "assets" and static_url = "/assets/"'},
         "link": {"/page links to http://localhost:8000/cart": "https://${DOMAIN}"},

@@ -116,8 +116,7 @@ def test_a_healthy_server_has_no_problem(name: str, text: str) -> None:
 
 
 def test_every_diagnostic_is_tested() -> None:
-    # That diagnostic reads only the spec: see tests/components/test_concurrency.py.
-    assert DIAGNOSTICS.keys() == HEALTHY.keys() | {"recommended keys"}
+    assert DIAGNOSTICS.keys() == HEALTHY.keys()
 
 
 @pytest.mark.parametrize(

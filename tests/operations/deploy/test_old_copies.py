@@ -71,7 +71,7 @@ def failure(bench, error):
 
 
 def test_status_lists_old_copies_with_their_times_and_stays_serving(bench, first):
-    site, result = example("guestbook"), read_old_copies(Output(0, listed(bench, "app1").decode()))
+    site, result = example("guestbook"), read_old_copies("web", Output(0, listed(bench, "app1").decode()))
     assert result[2].old_copies == {MAIL: SINCE, QUEUE: SINCE, **dict.fromkeys(WORKERS, SINCE + 60)}
     readings = all_well(site)
     readings["app1"] += (Reading("app", "old copies of web", *result),)
@@ -80,11 +80,11 @@ def test_status_lists_old_copies_with_their_times_and_stays_serving(bench, first
     assert f"{QUEUE} on app1 has been finishing its work since 2023-11-1" in as_text(site, status)
     oldest = {"server": "app1", "unit": MAIL, "since": "2023-11-14T22:13:20+00:00"}
     assert as_document(site, status, "")["old_copies"][0] == oldest
-    assert read_old_copies(Output(0, listed(bench, "app2").decode()))[1] == "none"
+    assert read_old_copies("web", Output(0, listed(bench, "app2").decode()))[1] == "none"
 
 
 def test_an_answer_without_systemd_is_not_taken_for_no_copies():
-    assert read_old_copies(Output(1, "now 5\nFailed to connect to bus"))[0] is Status.UNKNOWN
+    assert read_old_copies("web", Output(1, "now 5\nFailed to connect to bus"))[0] is Status.UNKNOWN
 
 
 def test_nothing_is_killed_without_a_confirmation(bench, first):
@@ -143,3 +143,10 @@ def test_a_server_that_cannot_list_its_copies_does_not_hide_the_error(bench, mon
 
     monkeypatch.setattr(AppServers, "list_old_copies", list_old_copies)
     assert str(failure(bench, UserError("app1", "out of memory"))) == "app1: out of memory"
+
+
+def test_status_names_a_process_that_was_killed_at_the_end_of_its_drain():
+    units = ("colonnade-web-queue@1b", "colonnade-web@1", "colonnade-api-queue@1", "colonnade-web-tidy", "patroni")
+    journal = "".join(f'{{"UNIT":"{unit}.service","__REALTIME_TIMESTAMP":"1700000000123456"}}\n' for unit in units)
+    status, _, facts = read_old_copies("web", Output(0, f"now 1700000100\n{journal}"))
+    assert (status, facts.killed_copies) == (Status.OK, {"colonnade-web-queue@1b.service": 1700000000})

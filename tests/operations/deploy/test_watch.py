@@ -11,7 +11,6 @@ from functools import wraps
 
 import pytest
 
-from colonnade.components.app.recommended_keys import missing_keys
 from colonnade.components.nginx.access_log import ACCESS_LOG
 from colonnade.errors import UserError
 from colonnade.onhost.lib.answers import Failed
@@ -21,7 +20,6 @@ from colonnade.operations.deploy import watch_visitors
 from colonnade.operations.deploy.page_counts import Count, chance, merged, page_kinds
 from colonnade.operations.deploy.watch_verdict import judge_release
 from tests.operations.deploy.interrupted_site import make_site
-from tests.sites import example
 
 NEW, BESIDE, OTHER = "a-1b", "a-1", "b-1"
 HOME, PAY = "GET /", "POST /pay"
@@ -265,8 +263,3 @@ def test_a_release_whose_deploy_dies_during_the_watch_ends_with_its_lease(site):
     assert site.killed_after(10**6, site.deploy)
     site.world.pass_time(60)
     assert site.require_finished() == before
-
-
-@pytest.mark.parametrize(("name", "count"), [("trio", 1), ("guestbook", 0)])
-def test_doctor_recommends_the_key_to_a_spec_without_it(name, count):
-    assert sum("add watch = 30" in problem.hint for problem in missing_keys(example(name))) == count

@@ -80,7 +80,7 @@ def _footer(status: SiteStatus) -> Iterable[str]:
         yield f"  release {release} on {', '.join(names)}"
     for process, holders in lease_holders(status.servers).items():
         yield from (f"  {process} runs on {server}" for server in holders)
-    yield from _memory_kills(status)
+    yield from _kills(status)
     if copies := old_copies(status.servers):
         yield "  old copies (to end them: colonnade restart --kill-old):"
         yield from (f"    {describe_old_copy(*copy)}" for copy in copies)
@@ -112,13 +112,16 @@ def _custom_domains(status: SiteStatus) -> Iterable[str]:
             yield f"    and {len(problems) - MOST_DOMAINS:,} more, which -o json lists"
 
 
-def _memory_kills(status: SiteStatus) -> Iterable[str]:
-    """Yields a line for each unit that recently ran out of memory."""
+def _kills(status: SiteStatus) -> Iterable[str]:
+    """Yields a line for each unit that recently ran out of memory, or out of time to finish its work."""
     for server, readings in status.servers.items():
         for reading in readings:
             if seconds := reading.facts.out_of_memory_at:
                 at = datetime.fromtimestamp(seconds, UTC).astimezone()
                 yield f"  {reading.name} on {server} ran out of memory and was restarted on {at:%Y-%m-%d at %H:%M}"
+            for unit, seconds in (reading.facts.killed_copies or {}).items():
+                at = datetime.fromtimestamp(seconds, UTC).astimezone()
+                yield f"  {unit} on {server} was killed before it had finished, on {at:%Y-%m-%d at %H:%M}: raise drain"
 
 
 def _verified(status: SiteStatus) -> str:

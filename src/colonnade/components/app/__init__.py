@@ -17,7 +17,6 @@ from colonnade.components.app.alerts import alerts
 from colonnade.components.app.app_servers import RUN_GRANIAN, RUN_GUNICORN, RUN_UVICORN, WRAPPERS
 from colonnade.components.app.ending import PROGRAM
 from colonnade.components.app.probes import probes
-from colonnade.components.app.recommended_keys import diagnostics
 from colonnade.components.app.sandbox import APPLIED, RELEASES, WORKERS, account, restrict_code, root
 from colonnade.components.app.settings import settings_files
 from colonnade.components.app.unit_file import SERVICES, STOP_PROGRAM, TRANSLATE_PORT, templates_of
@@ -133,7 +132,6 @@ COMPONENT = Component(
     listen=listen,
     resources=resources,
     probes=probes,
-    diagnostics=diagnostics,
     alerts=alerts,
     faults=faults,
     journals=(restarts_journal(AppUnit("*", instance="*").service),),

@@ -106,7 +106,8 @@ def values(
 def secret_keys(vault: Vault, app: App) -> list[str]:
     """Return the app's SECRET_KEY, and then its former keys. A long key follows from the short key, so both rotate."""
     keys = vault.passwords(f"app/{app.name}/secret_key")
-    return [hashlib.sha256(key.encode()).hexdigest() if app.secret_key_length == 64 else key for key in keys]
+    length = app.secret_key_length or vault.secret_key_length
+    return [hashlib.sha256(key.encode()).hexdigest() if length == 64 else key for key in keys]
 
 
 def _passwords(vault: Vault, app: App) -> dict[str, str]:

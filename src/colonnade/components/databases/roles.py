@@ -33,7 +33,7 @@ def roles_sql(layout: Layout) -> str:
         "databases",
         SQL,
         names=layout.site.databases,
-        locales={app.name: app.database.locale for app in apps},
+        locales={app.name: app.database.first_locale for app in apps},
         extensions={app.name: json.dumps(dict.fromkeys(extensions_of(app), "public")) for app in apps},
         app_schemas={app.name: app.database.schemas for app in apps},
         extensions_sql=EXTENSIONS,

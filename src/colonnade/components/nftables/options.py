@@ -17,9 +17,9 @@ PortRule = Annotated[
 
 class NftablesOptions(Table):
     egress: tuple[PortRule, ...] = Field(
-        default=(),
-        description="The ports outside the site to which servers may connect, such as `587/tcp`. DNS, NTP, HTTP and "
-        "HTTPS are always allowed.",
+        default=("465/tcp", "587/tcp"),
+        description="The ports outside the site to which servers may connect. The default is the ports for sending "
+        "mail. DNS, NTP, HTTP and HTTPS are always allowed.",
     )
     vpn: tuple[PortRule, ...] = Field(
         default=(),

@@ -31,7 +31,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         Severity.WARNING,
         "cache",
         f"Valkey{of} on {{{{ $labels.server }}}} is nearly full",
-        "{{ $value | humanizePercentage }} of its memory is used. Next it drops keys, or as a queue refuses writes.",
+        "{{ $value | humanizePercentage }} of its memory is used. Next it refuses writes, or drops keys by its policy.",
         for_="10m",
     )
     stalled = f"colonnade_queue_stalled_seconds > {STALLED} and on (server, app) {PRIMARIES}"

@@ -24,7 +24,7 @@ class ValkeyOptions(Table):
         "memory.",
     )
     policy: Policy = Field(
-        "volatile-lru",
-        description="The rule by which Valkey drops keys when a cache is full. The `volatile` rules drop only keys "
-        "that expire, such as sessions.",
+        "noeviction",
+        description="The rule by which Valkey drops keys when a cache is full. `noeviction` drops none, and refuses "
+        "writes. The `volatile` rules drop only keys that expire, which include sessions and locks.",
     )

@@ -82,7 +82,7 @@ async def plan_import(primary: Remote, app: App, source: Source) -> Import:
         raise UserError(source.name, problem, hint)
     require_extensions(app, source.name, head["extensions"])
     present = await primary.require(psql("postgres"), "does not answer", with_values(LOCALE, app=app.name))
-    locale = app.database.locale or present.decode().strip()
+    locale = present.decode().strip() if app.database.locale is None else app.database.locale
     warnings = tuple(sort_order_warnings(app, source.name, head["locale"], locale))
     if source.path:
         return Import(app, source, head["extensions"], locale, warnings)

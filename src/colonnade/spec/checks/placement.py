@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from colonnade.model.site import Role, Site
 from colonnade.spec.checks.problems import Problem, nearest
+from colonnade.spec.known_commands import runs_schedule
 from colonnade.spec.tables.apps import AppTable
 from colonnade.spec.toml.positions import Keys
 
@@ -47,6 +48,10 @@ def app_problems(app: AppTable, keys: Keys) -> Iterator[Problem]:
         for key in sorted({"count", "overlap"} & process.model_fields_set) if process.once else ():
             text = "has no effect with once: one instance runs in the site"
             yield Problem((*keys, "processes", name, key), text, "remove one of the two", at_key=True)
+        if process.once is None and process.count > 1 and runs_schedule(name, process.command):
+            text = "is a scheduler by its name or command, and each copy would start every periodic task"
+            hint = "remove count, and the process runs once in the site; if it schedules nothing, add once = false"
+            yield Problem((*keys, "processes", name), text, hint, at_key=True)
         if re.search(r"""(^|[\s"'=<])/tmp/""", process.health or ""):
             text = "the health command has an empty /tmp of its own"
             yield Problem((*keys, "processes", name, "health"), text, "write $COLONNADE_TMP for the process's /tmp")

@@ -42,11 +42,18 @@ class Root(Part):
     """How often the password of a purpose was rotated alone."""
     site_rotations: int = 0
     """How often all secrets were rotated together."""
+    secret_key_length: Literal[32, 64] = 32
+    """Set when the file is created, since another length is another SECRET_KEY."""
 
     def vault(self, values: tuple[tuple[str, str], ...] = ()) -> Vault:
         """Returns the vault of this key and CA, with the user's values."""
         vault = Vault(self.site_key, self.ca_key, self.ca_cert, values, shared_ca=self.shared_ca)
-        return replace(vault, rotations=tuple(sorted(self.rotations.items())), site_rotations=self.site_rotations)
+        return replace(
+            vault,
+            rotations=tuple(sorted(self.rotations.items())),
+            site_rotations=self.site_rotations,
+            secret_key_length=self.secret_key_length,
+        )
 
 
 class Former(Part):

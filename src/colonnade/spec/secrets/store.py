@@ -239,7 +239,7 @@ def _new_root(loaded: Loaded, now: datetime) -> Root:
     from colonnade.spec.secrets.generate import create_ca, create_site_key
 
     ca_key, ca_cert = create_ca(loaded.site.name, now)
-    return Root(site_key=create_site_key(), ca_key=ca_key, ca_cert=ca_cert)
+    return Root(site_key=create_site_key(), ca_key=ca_key, ca_cert=ca_cert, secret_key_length=64)
 
 
 def _make(loaded: Loaded, root: Root) -> None:

@@ -33,27 +33,29 @@ class ProcessTable(Table):
         description="The app servers that run the process. Without the key, the process runs on the same servers as "
         "the workers.",
     )
-    once: bool = Field(
-        default=False,
+    once: bool | None = Field(
+        default=None,
+        examples=[True],
         description="Whether only one server runs the process at a time. If that server is lost, another server "
-        "starts the process.",
+        "starts the process. The default is true for a scheduler, such as Celery beat, and otherwise false.",
     )
     drain: int | None = Field(
         default=None,
         ge=1,
         le=86400,
         examples=[3600],
-        description="The seconds that the process has to finish its work after its `stop_signal`. Without the key, "
-        "the app's `drain` applies.",
+        description="The seconds that the process has to finish its work after its `stop_signal`. The default is "
+        "an hour. The app's `drain` applies instead if the spec sets it, with `once`, and without `overlap`.",
     )
-    stop_signal: StopSignal = Field(
-        default="SIGTERM",
-        description="The signal that asks the process to finish its work and exit. Huey needs `SIGINT`, and Resque "
-        "`SIGQUIT`.",
+    stop_signal: StopSignal | None = Field(
+        default=None,
+        examples=["SIGQUIT"],
+        description="The signal that asks the process to finish its work and exit. The default is `SIGINT` for Huey, "
+        "and otherwise `SIGTERM`. Resque needs `SIGQUIT`.",
     )
     restart_after_failover: bool | None = Field(
         default=None,
-        examples=[True],
+        examples=[False],
         description="Whether the process restarts gracefully after a failover. Without the key, the app's "
         "`restart_after_failover` applies.",
     )

@@ -30,8 +30,8 @@ class CacheTable(Table):
     )
     queue: bool = Field(
         default=False,
-        description="Whether the app keeps tasks in the cache. Valkey then never drops a key, and refuses writes when "
-        "the cache is full.",
+        description="Whether the app keeps tasks in the cache. Valkey then never drops a key of this app, whatever "
+        "`policy` in `[cache]` says.",
     )
     notifications: str | None = Field(
         default=None,
@@ -58,7 +58,7 @@ class DatabaseTable(Table):
     """The app's database in PostgreSQL."""
 
     pool: Literal["session", "transaction"] = Field(
-        default="transaction",
+        default="session",
         description="The kind of connection that workers and processes get. `session` is a plain connection to "
         "PostgreSQL. With `transaction`, PgBouncer lends a connection for each transaction.",
     )
@@ -87,8 +87,8 @@ class DatabaseTable(Table):
         default=None,
         pattern=LOCALE,
         examples=["en-US"],
-        description="The ICU locale by which a new database sorts text. Without the key, the database sorts by code "
-        "point.",
+        description="The ICU locale by which a new database sorts text. The default is `en-US`, and `C` sorts by code "
+        "point. A database that exists keeps its order.",
     )
     readers: dict[Annotated[str, Field(pattern=NAME)], ReaderTable] = Field(
         default_factory=dict, description="The people and tools outside the site that may read the database, by name."

@@ -229,7 +229,7 @@ class AppTable(Table):
         "applies.",
     )
     limit_requests: bool = Field(
-        default=False,
+        default=True,
         description="Whether the app is protected from overload and from pages that hang. Requests that the app has no "
         "room for wait, and get 503 if waiting is in vain. The workers' queries end when their visitor is gone or when "
         "they harm others.",
@@ -288,13 +288,12 @@ class AppTable(Table):
         "visitors. To judge a release by its visitors, use `watch`.",
     )
     watch: int = Field(
-        default=0,
+        default=30,
         ge=0,
         le=3600,
-        examples=[30],
         description="The seconds for which a new release serves visitors on the first server, beside the old release. "
-        "A release that fails clearly more often goes back. On a quiet site the deploy goes on sooner. `init` writes "
-        "30, and 0 turns the watch off.",
+        "A release that fails clearly more often goes back. On a quiet site the deploy goes on sooner. 0 turns the "
+        "watch off.",
     )
     migrate_limit: int = Field(
         default=600, ge=1, le=86400, description="The seconds after which a migration is stopped."
@@ -322,17 +321,19 @@ class AppTable(Table):
         description="The names of the secrets that the app gets as environment variables. Set each value with "
         "`colonnade secrets set`.",
     )
-    secret_key_length: Literal[32, 64] = Field(
-        default=32,
+    secret_key_length: Literal[32, 64] | None = Field(
+        default=None,
+        examples=[64],
         description="The number of characters in the app's `SECRET_KEY`. A key of 64 characters has only hex digits. "
-        "A change of the length gives the app a new key.",
+        "A change of the length gives the app a new key. Without the key, the length in the secrets file applies: 64 "
+        "in a new file.",
     )
     processes: dict[Annotated[str, Field(pattern=APP_NAME)], ProcessEntry] = Field(
         default_factory=dict,
         description="The background processes of the app, by name. A process runs all the time, and serves no HTTP.",
     )
     restart_after_failover: bool = Field(
-        default=False,
+        default=True,
         description="Whether the app's processes restart gracefully after a change of the primary of PostgreSQL or "
         "Valkey has cut their connections. Many programs do not connect again by themselves.",
     )

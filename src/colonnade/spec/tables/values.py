@@ -44,7 +44,7 @@ EVENTS = r"^[KEg$lshzxetmdnA]+$"
 TABLE = r"^([A-Za-z0-9_ -]{1,63}\.)?[A-Za-z0-9_ -]{1,63}$"
 EXTENSION = r"^[a-z0-9_-]{1,63}$"
 PACKAGE = r"^[a-z0-9][a-z0-9+.-]{0,99}[a-z0-9+]$"
-LOCALE = r"^[a-z]{2,3}(-[A-Za-z0-9]{1,8}){0,12}$"
+LOCALE = r"^(C|[a-z]{2,3}(-[A-Za-z0-9]{1,8}){0,12})$"
 
 # The beginning is the same for all keys of the type.
 PUBLIC_KEY = r"(ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI[A-Za-z0-9+/]{43})( .*)?"

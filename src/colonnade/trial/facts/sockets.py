@@ -99,9 +99,7 @@ class Sockets:
         if port in OWN_SERVICES:
             return Fact("connection", target, text, OWN_SERVICES[port])
         if host == "localhost" and port in MAIL_PORTS:
-            line = egress_advice(self._network.egress, 587).text
-            fix = f"servers have no mail server: set your provider's in env, and {line}"
-            return Fact("connection", target, text, fix)
+            return Fact("connection", target, text, "servers have no mail server: set your provider's in env")
         if not set(host) & {".", ":"}:
             fix = "no such service runs on the site: turn its use off, add it to processes, or set its public address"
             return Fact("connection", target, text, fix)

@@ -8,7 +8,7 @@ GRANT pg_monitor TO prometheus;
 -- Apps log in at PgBouncer, which shows PostgreSQL a certificate.
 SELECT 'CREATE ROLE "web"' WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'web') \gexec
 ALTER ROLE "web" LOGIN NOSUPERUSER NOCREATEDB NOCREATEROLE NOREPLICATION PASSWORD NULL;
-SELECT 'CREATE DATABASE "web" OWNER "web"' WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = 'web') \gexec
+SELECT 'CREATE DATABASE "web" OWNER "web" TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE "en-US"' WHERE NOT EXISTS (SELECT FROM pg_database WHERE datname = 'web') \gexec
 REVOKE ALL ON DATABASE "web" FROM PUBLIC;
 CREATE EXTENSION IF NOT EXISTS pg_stat_statements;
 \connect "web"
@@ -50,4 +50,4 @@ ALTER ROLE "tunnel-read-only" BYPASSRLS;
 GRANT pg_read_all_data TO "tunnel-read-only";
 GRANT CONNECT ON DATABASE "web" TO "tunnel-read-only";
 \connect postgres
-COMMENT ON DATABASE postgres IS 'colonnade roles 5707a28e9ef6c930';
+COMMENT ON DATABASE postgres IS 'colonnade roles bdb1d2bf441aedfb';

@@ -1199,7 +1199,7 @@ groups:
 
         - If the worker hangs or has lost its connection: `colonnade restart PROCESS`, with the process''s name in the spec
 
-        - If that happened after a failover, set `restart_after_failover = true` for the app, and run `colonnade apply`.
+        - If that happened after a failover, remove `restart_after_failover = false` from the spec, and run `colonnade apply`.
 
         - If no process takes this queue, add the queue to a worker''s command, and run `colonnade apply`.
 
@@ -1882,7 +1882,8 @@ groups:
       tier: cache
     annotations:
       summary: Valkey of {{ $labels.app }} on {{ $labels.server }} is nearly full
-      description: '{{ $value | humanizePercentage }} of its memory is used. Next it drops keys, or as a queue refuses writes.'
+      description: '{{ $value | humanizePercentage }} of its memory is used. Next it refuses writes, or drops keys by its
+        policy.'
       runbook_url: docs/runbooks/CacheFull.md
       steps: 'Look at:
 
@@ -1891,5 +1892,7 @@ groups:
         Do:
 
         - If the servers have free memory, raise `max_memory` in `[apps.APP.cache]`, or in `[cache]` for all apps.
+
+        - If the app keeps no sessions, locks or tasks there, set `policy = "allkeys-lru"` in `[apps.APP.cache]`.
 
         - Otherwise store less: shorter sessions, or smaller values.'
