@@ -19,7 +19,7 @@ from colonnade.model.authority import Authority
 from colonnade.model.design import Design
 from colonnade.model.resources import File, Unit
 from colonnade.onhost.lib import manifest, metrics, ssh_keys, standby_paths
-from colonnade.onhost.lib.document_versions import MIGRATIONS
+from colonnade.onhost.lib.document_versions import VERSIONS
 from colonnade.onhost.lib.unit_names import instance_name
 from colonnade.onhost.programs.patroni import failover
 from colonnade.onhost.steps import events, lock, release_state, takeover_record
@@ -199,4 +199,4 @@ def test_state_on_servers_stays_where_it_is(path: str, expected: str, why: str) 
 
 
 def test_documents_keep_their_names() -> None:
-    assert MIGRATIONS.keys() >= DOCUMENTS
+    assert VERSIONS.keys() >= DOCUMENTS

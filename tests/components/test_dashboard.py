@@ -14,7 +14,6 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.apply.plan import make_plan
 from colonnade.components.dashboard import PROGRAM, SETTINGS
 from colonnade.components.dashboard.options import DashboardOptions
 from colonnade.components.dashboard.sources import sources
@@ -22,10 +21,8 @@ from colonnade.errors import UserError
 from colonnade.model.design import Design
 from colonnade.model.outline import from_json
 from colonnade.model.passwords import hashed
-from colonnade.model.plan import RETIRE
 from colonnade.model.resources import File, Unit
 from colonnade.spec import load
-from tests.apply.world import machines, read
 from tests.observe.dashboard.stories import shape
 from tests.sites import EXAMPLES, VAULT, design_of, example, install_program, with_options
 
@@ -117,14 +114,6 @@ def test_it_is_started_again_when_any_of_its_files_changed() -> None:
     units = {unit.name: unit for _, unit in with_dashboard().servers["mon1"].all(Unit)}
     watched = set(units["colonnade-dashboard.service"].restart_on)
     assert {PROGRAM, SETTINGS} <= watched
-
-
-def test_the_dashboard_of_an_older_release_keeps_its_page_until_it_is_replaced():
-    old = {f"/usr/local/lib/colonnade-dashboard/{name}" for name in sources()}
-    actual = read(machines(with_dashboard()))
-    actual["mon1"].manifest["files"].update({path: {} for path in old})
-    (removal,) = (change for change in make_plan(with_dashboard(), actual).changes if change.action == "remove")
-    assert (removal.component, set(removal.step["paths"])) == (RETIRE, old)
 
 
 @pytest.mark.parametrize(

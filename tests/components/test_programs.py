@@ -100,7 +100,6 @@ def test_a_release_that_changes_one_program_restarts_that_daemon_alone(monkeypat
         ("/etc/colonnade/valkey/settings", "644", RETIRE),
         ("/etc/colonnade/patroni/kv", "755", RETIRE),
         ("/etc/colonnade/wal-position/position.sql", "644", RETIRE),
-        ("/etc/colonnade/deploy-keys/colonnade/onhost/release.py", "644", RETIRE),
         ("/etc/colonnade/patroni/conf.d/old.yml", "644", PREPARE),
     ],
 )

@@ -14,7 +14,6 @@ from colonnade.errors import UserError
 from colonnade.model.actual import from_answer
 from colonnade.model.site import Role
 from colonnade.onhost.lib import manifest
-from colonnade.onhost.lib.document_versions import MIGRATIONS, migrate
 from colonnade.operations.opening import secrets_revision
 from colonnade.version import VERSION
 from tests.apply.fleet import fleet_of
@@ -70,12 +69,3 @@ def test_new_fields_survive_a_change(agent: Agent) -> None:
     write({**OLD, "version": 1, "written_by": "1.4", "volumes": {"data": 1}})
     agent.act(TASK)
     assert json.loads(Path(manifest.MANIFEST).read_text())["volumes"] == {"data": 1}
-
-
-def test_migrations_are_made_in_order_and_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    steps = (lambda old: {"steps": [2]}, lambda old: {"steps": [*old["steps"], 3]})
-    monkeypatch.setitem(MIGRATIONS, "manifest.json", steps)
-    migrated = migrate("manifest.json", {})
-    assert migrated == migrate("manifest.json", migrated) == {"steps": [2, 3], "version": 3}
-    assert migrate("manifest.json", {"steps": [2], "version": 2}) == migrated
-    assert migrate("manifest.json", {"version": 9}) == {"version": 9}

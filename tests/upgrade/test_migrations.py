@@ -7,6 +7,8 @@ import sys
 
 import pytest
 
+from colonnade.components.dashboard.sources import sources
+from colonnade.model.plan import PREPARE, RETIRE
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.upgrade import migrations
 from colonnade.upgrade.migrations import MIGRATIONS, due_migrations, plan_with_migrations, run_migrations
@@ -18,6 +20,7 @@ from tests.apply.world import applied, in_order, machines, read
 from tests.upgrade.conftest import applied_by
 
 TEMPLATE = "/etc/systemd/system/colonnade-notes@.service"
+DROP_IN = "/etc/colonnade/patroni/conf.d/old.yml"
 
 
 @pytest.fixture
@@ -57,6 +60,15 @@ def test_a_step_runs_only_on_the_servers_that_still_have_the_old_form(with_app_u
     asyncio.run(run_migrations(design.layout.site, fleet_of(design), actual, logged.append))
     assert asked == [("a", "adopt_apps", ["web", "notes"])]
     assert logged == [f"running migration {MIGRATIONS[1]}"]
+
+
+def test_the_modules_of_an_old_program_stay_until_the_program_is_replaced():
+    world, design = applied("trio")
+    modules = ["/etc/colonnade/deploy-keys/colonnade/onhost/release.py"]
+    modules += [f"/usr/local/lib/colonnade-dashboard/{name}" for name in sources() if not name.endswith(".sql")]
+    world["a"].manifest["files"] |= {path: {"component": "base"} for path in (*modules, DROP_IN)}
+    plan = plan_with_migrations(design, applied_by(read(world), "0.4.0"))
+    assert [(c.component, c.step["paths"]) for c in in_order(plan)] == [(PREPARE, [DROP_IN]), (RETIRE, sorted(modules))]
 
 
 def test_the_agent_runs_a_step_of_this_package():

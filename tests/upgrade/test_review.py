@@ -8,8 +8,11 @@ import pytest
 from colonnade.cli.output.plan import as_document, summary
 from colonnade.model.plan import Change, LastApply, Plan
 from colonnade.model.upgrade import DefaultChange, Upgrade
+from colonnade.onhost.lib.standby_paths import UNFINISHED_TAKEOVER
+from colonnade.operations.opening.unfinished_restore import app_restore_mark
 from colonnade.upgrade import changed_defaults
 from colonnade.upgrade.releases import FIRST, NEWEST, site_release
+from colonnade.upgrade.steps.survey import MARKS
 from colonnade.version import VERSION
 from tests.apply.world import applied, machines, read
 from tests.promises.releases import ROOT
@@ -40,6 +43,13 @@ def test_a_harmful_change_is_refused_until_the_spec_states_the_key(reviewed, mon
     assert re.findall(r'pool = "(\w+)" in \[apps.web.database]', refusal.hint) == ["transaction", "session"]
     upgrade, refusals = reviewed(values=[POOL.key])
     assert not upgrade.defaults and not refusals
+
+
+def test_the_release_that_has_begun_a_restore_or_a_takeover_must_finish_it(reviewed, monkeypatch):
+    only(monkeypatch, POOL)
+    assert list(MARKS.values()) == [app_restore_mark("*"), UNFINISHED_TAKEOVER]
+    (refusal,) = reviewed("0.6.0", unfinished=["take-over"])[1]
+    assert "`take-over` is unfinished" in refusal.problem and "with colonnade 0.6.0" in refusal.hint
 
 
 def test_a_site_of_this_version_has_no_upgrade(reviewed, monkeypatch):

@@ -30,8 +30,8 @@ from colonnade.onhost.steps.plan_steps import (
 )
 
 NO_OTHER_SERVER = "requests can fail for some seconds: no other server takes them"
-# The ends of what a program reads: its archive, and in earlier releases its modules, templates and shell variables.
-PROGRAM_PARTS = (".zip", ".py", ".sql", ".j2", ".css", ".js", ".svg", "/settings")
+# The ends of what a program reads: its archive, its SQL and its shell variables.
+PROGRAM_PARTS = (".zip", ".sql", "/settings")
 
 
 def make_plan(design: Design, actual: Mapping[str, Actual], stands_by: bool = False) -> Plan:

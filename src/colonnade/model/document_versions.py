@@ -7,17 +7,17 @@ from dataclasses import fields
 from typing import Any, TypeVar
 
 from colonnade.errors import UserError
-from colonnade.onhost.lib.document_versions import STAMP, is_newer, migrate
+from colonnade.onhost.lib.document_versions import STAMP, is_newer
 from colonnade.version import VERSION
 
 T = TypeVar("T")
 
 
 def read_document(where: str, name: str, document: Mapping[str, Any]) -> dict[str, Any]:
-    """Returns the document's content in the newest version. `where` is its server, or empty for this computer."""
+    """Returns the document's content without its stamp. `where` is its server, or empty for this computer."""
     if is_newer(name, dict(document)):
         raise newer_error(where, name, document.get("written_by"))
-    return {key: value for key, value in migrate(name, dict(document)).items() if key not in STAMP}
+    return {key: value for key, value in document.items() if key not in STAMP}
 
 
 def newer_error(where: str, name: str, written_by: str | None) -> UserError:

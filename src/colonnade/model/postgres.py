@@ -34,7 +34,7 @@ class Postgres:
 
 
 DEFAULT = Postgres("17")
-"""The version of a site without a record: a new site, or one that a release before 0.4.0 has set up."""
+"""The version of a site without a record. To change it, a migration must first record 17 where the record lacks."""
 SUPPORTED = (DEFAULT,)
 
 

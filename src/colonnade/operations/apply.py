@@ -205,7 +205,7 @@ async def execute(session: Session, state: SiteState, plan: Plan, deployed_next:
     fetch_programs(plan, state.actual)
     history = with_this_apply(session.loaded, state.history)
     await record_beginning(state.fleet, state.design.servers, state.actual, history)
-    await run_migrations(session.site, state.fleet, state.actual, session.log)
+    await run_migrations(state.design.layout.site, state.fleet, state.actual, session.log)
     with session.operator.apply_progress(plan) as progress:
         roll_out = partial(_roll_out, session, state.fleet, progress, deployed_next)
         if state.removals:

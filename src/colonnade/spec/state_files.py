@@ -8,13 +8,14 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.model.document_versions import read_document
-from colonnade.onhost.lib.document_versions import stamp
+from colonnade.onhost.lib.document_versions import stamp, version_of
 from colonnade.spec.atomic_files import make_parents, replace
 
 
 def load_by_server(file: Path) -> dict[str, Any]:
     """Loads the values by server. Returns none if the file is missing or damaged."""
-    return dict(read_document("", file.name, _document(file))["servers"])
+    document = _document(file)
+    return document if version_of(document) == 1 else dict(read_document("", file.name, document)["servers"])
 
 
 def save_by_server(file: Path, values: Mapping[str, Any]) -> None:

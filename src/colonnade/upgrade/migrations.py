@@ -18,6 +18,7 @@ from colonnade.model.site import Site
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
 from colonnade.upgrade.app_units import has_app_units, without_app_units
+from colonnade.upgrade.program_modules import has_program_modules, remove_modules_last
 from colonnade.upgrade.shared_cache import convert_shared_cache, runs_shared_cache
 from colonnade.upgrade.steps.app_units import adopt_apps
 
@@ -35,7 +36,7 @@ class Migration:
     after_step: Callable[[Site, Actual], Actual] | None = None
     """The server as the step leaves it, if that matters to the plan."""
     replan: Callable[[Plan, Layout, Mapping[str, Actual]], Plan] | None = None
-    """Adds the changes that must come between those of the plan."""
+    """Adds changes that must come between those of the plan, or moves changes."""
     needs_all_servers: bool = False
     """No server may be missing, new or in other roles."""
 
@@ -63,6 +64,7 @@ MIGRATIONS = (
         after_step=without_app_units,
         needs_all_servers=True,
     ),
+    Migration(3, "the modules of each program become an archive", has_program_modules, replan=remove_modules_last),
 )
 
 

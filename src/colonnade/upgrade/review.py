@@ -34,6 +34,9 @@ async def review_upgrade(
     surveys = await fleet.run_or_raise(lambda remote: ask(remote, survey_server, apps), list(actual))
     defaults = tuple(changed_defaults(OldSite(release, values, layout, actual, surveys)))
     refusals += [_harmful(change) for change in defaults if change.harm]
+    for operation in sorted({operation for survey in surveys.values() for operation in survey["unfinished"]}):
+        hint = f"finish it with colonnade {release} (docs/install.md#run-the-sites-own-version), then upgrade"
+        refusals.append(UserError(site.name, f"`{operation}` is unfinished; nothing was changed", hint))
     return Upgrade(migrations, defaults, INTERRUPTS if release < NEWEST else ""), refusals
 
 

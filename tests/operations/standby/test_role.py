@@ -60,12 +60,10 @@ def test_a_file_that_cannot_be_written_fails_a_mark_and_does_not_keep_a_fence_fr
     assert calls(server) == ["passed", f"stop --no-block {RESTING}"]
 
 
-def test_the_chosen_server_keeps_its_mark_in_the_form_of_earlier_releases(tmp_path, monkeypatch):
+def test_the_chosen_server_keeps_its_mark(tmp_path, monkeypatch):
     monkeypatch.setattr(takeover_marks, "CHOSEN", str(mark := tmp_path / "chosen"))
     takeover_marks.write_choice(choice := {"timeline": 3, "replayed": 17.5})
     assert (mark.read_text(), takeover_marks.read_choice()) == ("3 17.5\n", choice)
-    mark.write_text("3\n")
-    assert takeover_marks.read_choice() == {"timeline": 3, "replayed": 0}
     for _ in range(2):
         takeover_marks.write_choice(None)
     assert takeover_marks.read_choice() is None

@@ -91,7 +91,6 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Directory(STATE, "valkey", "valkey", 0o700)
     yield from _files(layout, server)
     # On a site of one server Sentinel would have no replica to promote.
-    # A Sentinel of an earlier release is stopped at the end of an apply, when the monitors no longer expect it.
     if not layout.site.has_one_server:
         yield Unit(
             "valkey-sentinel.service",

@@ -10,33 +10,21 @@ from typing import Any
 from colonnade.version import VERSION
 
 STAMP = ("version", "written_by")
-
-
-def add_table(document: dict[str, Any]) -> dict[str, Any]:
-    """Moves the servers into a table. In version 1 their names were the document's own keys."""
-    return {"servers": document}
-
-
-# By document: the functions that make version 2 from version 1, version 3 from version 2, and so on.
-# Add one when an older colonnade must not change the document any more. A field that it can ignore needs none.
-MIGRATIONS = {
-    "manifest.json": (),
-    "deploy.json": (),
-    "release.json": (),
-    "history.jsonl": (),
-    "restores.jsonl": (),
-    "facts.json": (add_table,),
-    "addresses.json": (add_table,),
+# A new version needs a conversion in upgrade/. A new field that may be missing needs neither.
+VERSIONS = {
+    "manifest.json": 1,
+    "deploy.json": 1,
+    "release.json": 1,
+    "history.jsonl": 1,
+    "restores.jsonl": 1,
+    "facts.json": 2,
+    "addresses.json": 2,
 }
 
 
 def stamp(name: str, document: dict[str, Any]) -> dict[str, Any]:
     """Returns the document with its version and its writer's, as it is written."""
-    return {**document, "version": newest_version(name), "written_by": VERSION}
-
-
-def newest_version(name: str) -> int:
-    return 1 + len(MIGRATIONS[name])
+    return {**document, "version": VERSIONS[name], "written_by": VERSION}
 
 
 def version_of(document: dict[str, Any]) -> int:
@@ -45,13 +33,4 @@ def version_of(document: dict[str, Any]) -> int:
 
 
 def is_newer(name: str, document: dict[str, Any]) -> bool:
-    return version_of(document) > newest_version(name)
-
-
-def migrate(name: str, document: dict[str, Any]) -> dict[str, Any]:
-    """Returns the document in the newest version that is known here. A newer document stays as it is."""
-    version = version_of(document)
-    for migration in MIGRATIONS[name][version - 1 :]:
-        version += 1
-        document = {**migration(document), "version": version}
-    return document
+    return version_of(document) > VERSIONS[name]

@@ -29,7 +29,7 @@ class Report(NamedTuple):
     def order(self) -> tuple[int, str]:
         """Returns the key that sorts reports.
 
-        The time decides only between equal numbers, since 0.4.0 has stored no number.
+        The time decides only between equal numbers. A line without a number counts as 0.
         """
         return self.number, self.at
 

@@ -6,7 +6,7 @@ import json
 import os
 
 from colonnade.onhost.lib.answers import Document
-from colonnade.onhost.lib.document_versions import migrate, stamp
+from colonnade.onhost.lib.document_versions import stamp
 from colonnade.onhost.lib.files import write_atomically
 
 STATE = "/var/lib/colonnade"
@@ -19,7 +19,7 @@ def load_manifest() -> Document:
     """Returns the files, units, tasks, packages and users by name, and the members of the site."""
     try:
         with open(MANIFEST) as file:
-            manifest = migrate("manifest.json", json.load(file))
+            manifest: Document = json.load(file)
     except (FileNotFoundError, ValueError):
         # Without it everything is done once more, and ends the same.
         manifest = {}

@@ -37,7 +37,7 @@ def set_servers(file: str, pattern: str, states: str, config: str, backend: str,
     """Replaces the state file's lines that match the pattern by `states`, then sends the commands to HAProxy."""
     os.makedirs(os.path.dirname(file), exist_ok=True)
     try:
-        # Several leases can end at once. Those of earlier releases take the same lock, with flock(1).
+        # Several leases can end at once.
         lock = exclusive(f"{file}.lock", LOCK_SECONDS)
     except BlockingIOError:
         raise Failed(f"{file} is still locked after {LOCK_SECONDS} s") from None

@@ -37,7 +37,7 @@ class Event(Login):
     deploy_key: str
     """The app, if the key is a deploy key or a developer's key."""
     developer: NotRequired[str]
-    """The developer's name. Records of 0.6.0 lack the field."""
+    """The developer's name. Empty or missing for other keys."""
     command: str
     client: str
     status: int | None

@@ -33,7 +33,7 @@ def write_choice(choice: Choice | None) -> None:
 def read_choice() -> Choice | None:
     if not (words := text(CHOSEN).split()):
         return None
-    return {"timeline": int(words[0]), "replayed": float(words[1]) if words[1:] else 0}
+    return {"timeline": int(words[0]), "replayed": float(words[1])}
 
 
 def _write(path: str, line: str | None, problem: str) -> None:

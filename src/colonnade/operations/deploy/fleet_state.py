@@ -32,7 +32,7 @@ class Intent:
     migrating_until: float = 0
     verb: str = "deploy"
     number: int = 0
-    """Counts the changes of the app, as in the lines of its history. 0 if 0.4.0 or older has stored the intent."""
+    """Counts the changes of the app, as in the lines of its history. 0 if the stored intent has no number."""
 
     def document(self) -> dict[str, Any]:
         return asdict(self)
@@ -327,7 +327,7 @@ def _number(line: Mapping[str, Any]) -> int:
 
 
 def _has(history: Iterable[Mapping[str, Any]], line: Mapping[str, Any]) -> bool:
-    """Returns whether the history has the line. A server of 0.4.0 stores a deploy key's line without its number."""
+    """Returns whether the history has the line. A stored line may lack its number."""
     candidates = (known for known in history if _number(known) in (0, _number(line)))
     return any(all(known[field] == line[field] for field in ("at", "release", "result")) for known in candidates)
 

@@ -48,7 +48,7 @@ def terms_of(history: Iterable[Line]) -> list[Term]:
     terms = []
     for line in lines_of(history, RELEASE):
         began = datetime.fromisoformat(line["at"]).timestamp()
-        # 0.5.0 has stored only the second in which a deploy began.
+        # `at` is cut to whole seconds, so a line without an end is not live within that second.
         terms.append(Term(line["release"], began, line.get("ended", began + 1)))
     return terms
 

@@ -27,7 +27,7 @@ class SwitchState(NamedTuple):
 
     is_on: bool
     owner: str = ""
-    """The restore that has turned it on. Empty if an operator has, or a restore by 0.6.0."""
+    """The restore that has turned it on. Empty if an operator has."""
 
 
 def servers_to_claim(states: Mapping[str, SwitchState]) -> list[str]:

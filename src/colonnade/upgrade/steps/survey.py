@@ -1,7 +1,8 @@
-"""Reads how an older release runs the site on this server, as far as a changed default depends on it."""
+"""Reads how an older release runs the site on this server, as far as the upgrade depends on it."""
 
 from __future__ import annotations
 
+import glob
 import re
 import time
 from typing import TypedDict
@@ -18,6 +19,8 @@ from colonnade.upgrade.steps.app_units import older_processes, older_units
 PROMETHEUS_CONFIG = "/etc/prometheus/prometheus.yml"
 # The default of `settle`.
 SETTLE_SECONDS = 10
+# Every apply refuses an unfinished restore of the whole site.
+MARKS = {"restore --app": "/etc/colonnade/unfinished-restore-of-*", "take-over": "/etc/colonnade/unfinished-takeover"}
 
 
 class OlderApp(TypedDict):
@@ -34,6 +37,8 @@ class OlderApp(TypedDict):
 class Survey(TypedDict):
     scrapes_every_10_seconds: bool
     older_apps: dict[str, OlderApp]
+    unfinished: list[str]
+    """The operations whose marks the server has. Only the release that has written a mark can go on from it."""
 
 
 def survey_server(apps: list[str]) -> Survey:
@@ -41,6 +46,7 @@ def survey_server(apps: list[str]) -> Survey:
     return {
         "scrapes_every_10_seconds": "global:\n  scrape_interval: 10s\n" in text_or_empty(PROMETHEUS_CONFIG),
         "older_apps": {app: older for app in apps if (older := _older_app(app))},
+        "unfinished": [operation for operation, pattern in MARKS.items() if glob.glob(pattern)],
     }
 
 
