@@ -58,6 +58,7 @@ GATE = Area(
     "cli/__init__ cli/apply cli/check cli/deploy cli/explain cli/lab cli/plan cli/releases cli/rollback cli/schema "
     "cli/status apply/__init__ apply/database_notes apply/facts apply/file_diffs apply/plan apply/read apply/scripts "
     "apply/side_effects onhost/__init__ onhost/steps/apply onhost/steps/content onhost/steps/lock "
+    "onhost/steps/site_identity observe/site_identity "
     "onhost/steps/plan_steps onhost/steps/probe onhost/steps/patroni_probe "
     "onhost/steps/read.py onhost/steps/replace_files onhost/lib/ onhost/steps/__init__ onhost/programs/__init__ "
     "operations/__init__ operations/deploy/__init__ "

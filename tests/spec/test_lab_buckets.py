@@ -9,7 +9,6 @@ from colonnade.cli import lab as commands
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.errors import UserError
 from colonnade.operations.lab_bucket import make_up_keys, played_buckets
-from colonnade.operations.session import load_session
 from colonnade.spec import load
 from colonnade.spec.lab_buckets import BUCKET_CA, LabBucket
 from colonnade.spec.lab_network import lab_network
@@ -78,47 +77,12 @@ def test_a_lab_runs_without_a_standby_whose_server_has_the_name_of_another(tmp_p
         load(spec, "lab-standby")
 
 
-def with_older_lab(folder):
-    """Leaves what each release before 0.5 left of a lab: its key for SSH, and nothing of a bucket."""
-    spec = write_pair(folder)
-    access = load(spec, "lab").site.access
-    access.key.parent.mkdir(parents=True)
-    access.key.touch()
-    return spec
-
-
-def test_an_older_lab_goes_on_without_a_bucket_its_keys_and_its_standby(tmp_path):
-    spec = with_older_lab(tmp_path)
-    session, production = load_session(spec, "lab"), load(spec).site.option(BackupOptions)
-    assert session.site.option(BackupOptions) == BackupOptions(days=production.days)
-    assert session.site.partner is None and not played_buckets(session.loaded)
-    assert production.host not in repr(session.known_design().servers)
-    assert any("colonnade lab up" in note.text for note in session.loaded.notes)
-    with pytest.raises(UserError, match="colonnade lab up"):
-        load(spec, "lab-standby")
-
-
-def test_an_older_lab_keeps_a_server_of_the_users_own_and_its_standby(tmp_path):
-    spec, endpoint = with_older_lab(tmp_path), f"{NETWORK.gateway}:9443"
-    (tmp_path / "colonnade.lab.toml").write_text(f'[backups]\nendpoint = "{endpoint}"\n')
-    site = load(spec, "lab").site
-    assert site.option(BackupOptions).endpoint == endpoint and site.partner
-
-
-def test_a_lab_of_0_5_keeps_its_bucket(tmp_path):
-    spec = with_older_lab(tmp_path)
-    (load(spec, "lab").state / BUCKET_CA).write_text("PEM")
-    assert load(spec, "lab").site.option(BackupOptions).endpoint == NETWORK.bucket
-
-
-@pytest.mark.parametrize("write_spec", [with_older_lab, write_pair])
-def test_lab_up_gives_each_lab_its_bucket_and_its_standby(tmp_path, monkeypatch, write_spec):
-    spec = write_spec(tmp_path)
+def test_lab_up_gives_the_lab_its_bucket_and_its_standby(tmp_path, monkeypatch):
+    spec = write_pair(tmp_path)
     for name in ("obtain_root", "require_fit_computer", "rough", "lab", "spec_of"):
         monkeypatch.setattr(commands, name, Mock())
     monkeypatch.setattr(commands, "_start_machines", start := Mock())
     commands.up(spec, bare=True)
     (session,) = start.call_args.args
     assert played_buckets(session.loaded) and session.vault.value("S3_KEY") and session.site.partner
-    session.site.access.key.touch()
     assert load(spec, "lab").site == session.site

@@ -116,23 +116,21 @@ def run_merge(loaded, *words):
     build({"secrets": VERBS["secrets"]})(["secrets", "merge", *words, "-f", str(loaded.path)], standalone_mode=False)
 
 
-@pytest.mark.parametrize("case", ["merge", "rebase", "older release", "conflict markers", "set meanwhile"])
+@pytest.mark.parametrize("case", ["merge", "rebase", "conflict markers", "set meanwhile"])
 def test_a_conflict_in_git_is_resolved(ada, case, capsys):
-    def commit(name, revision):
+    def commit(name):
         set_secret(ada, name, "second")
-        if case == "older release":
-            remove_history(ada, revision)
         assert git(ada, "add", ada.secrets_path.name) == git(ada, "commit", "-m", name) == 0
 
     git(ada, "init", "--initial-branch=main")
-    commit("OLD", 5)
+    commit("OLD")
     git(ada, "branch", "bob")
-    commit("MAIL", 6)
+    commit("MAIL")
     servers = applied(ada)
     with pytest.raises(UserError, match="git has no conflict"):
         run_merge(ada)
     git(ada, "checkout", "bob")
-    commit("PAY", 6)
+    commit("PAY")
     own = ada.secrets_path.read_bytes()
     assert git(ada, "rebase" if case == "rebase" else "merge", "main") == 1
     expected = {"OLD": "second", "MAIL": "second", "PAY": "second"}
@@ -154,68 +152,45 @@ class Model:
     def __init__(self):
         self.contents, self.edits = BEFORE.model_copy(update={"values": {}, "revision": 3}), frozenset()
 
-    def edit(self, name, number, *, removes, is_older_release):
-        before = self.contents if is_older_release else caught_up(self.contents)
+    def edit(self, name, number, *, removes):
+        before = caught_up(self.contents)
         values = {key: value for key, value in before.values.items() if key != name}
         after = newer(before.model_copy(update={"values": values if removes else {**values, name: str(number)}}))
-        self.contents = after if is_older_release else recorded(before, after, "ada", NOW)
+        self.contents = recorded(before, after, "ada", NOW)
         self.edits |= {number}
-
-
-@pytest.mark.parametrize("name", ["NEW", "KNOWN"])
-@pytest.mark.parametrize("is_ours", [True, False])
-def test_a_change_that_an_older_release_has_undone_does_not_come_back(name, is_ours):
-    older = Model()
-    older.edit("KNOWN", 0, removes=False, is_older_release=False)
-    older.edit(name, 1, removes=False, is_older_release=True)
-    shared = older.contents
-    older.edit(name, 0, removes=name == "NEW", is_older_release=True)
-    copies = (older.contents, shared) if is_ours else (shared, older.contents)
-    with pytest.raises(ConflictError, match=name):
-        merge(*copies, None, Choices(), "ada", NOW)
-    assert merge(*copies, shared, Choices(), "ada", NOW).values == {"KNOWN": "0"}
 
 
 @settings(max_examples=150, deadline=None)
 @given(
-    st.booleans(),
     st.lists(
         st.tuples(st.integers(0, 1), st.sampled_from(["set", "unset", "merge", "apply"]), st.sampled_from("AB")),
         min_size=8,
         max_size=25,
     ),
 )
-def test_two_operators_in_any_order(has_older_release, moves):
-    """The second operator may have a release without a history, and then takes the first's file instead of merging."""
+def test_two_operators_in_any_order(moves):
     copies, servers, live_edits = [Model(), Model()], {}, frozenset()
     # By edit: its name, its value, and the edits that its author knew.
     edits = {}
     for number, (who, move, name) in enumerate(moves):
-        own, other, is_older = copies[who], copies[1 - who], has_older_release and who == 1
+        own, other = copies[who], copies[1 - who]
         if move == "set" or (move == "unset" and name in own.contents.values):
             edits[number] = name, None if move == "unset" else str(number), own.edits
-            own.edit(name, number, removes=move == "unset", is_older_release=is_older)
-        elif move == "merge" and is_older:
-            if own.edits <= other.edits:
-                own.contents, own.edits = other.contents, other.edits
+            own.edit(name, number, removes=move == "unset")
         elif move == "merge":
             with suppress(ConflictError):
-                merged = merge(own.contents, other.contents, None, Choices(), "ada", NOW)
+                merged = merge(own.contents, other.contents, Choices(), "ada", NOW)
                 is_new = merged is not own.contents and merged is not other.contents
                 own.contents, own.edits = merged, own.edits | other.edits | ({number} if is_new else set())
-            if not has_older_release and not other.edits <= own.edits:
+            if not other.edits <= own.edits:
                 assert any(len(latest(edits, own.edits | other.edits, key)) > 1 for key in "AB"), "a needless conflict"
         elif move == "apply":
             vault = own.contents.vault(NOW)
             assert (objection(vault, servers) is None) == (live_edits <= own.edits)
             if live_edits <= own.edits:
                 servers, live_edits = {"a": revision_text(vault)}, own.edits
-        # An older release that sets a value and removes it again leaves no trace.
         for key in "AB":
-            values = latest(edits, own.edits, key)
-            assert {own.contents.values.get(key)} == values or (
-                has_older_release and values == {None, own.contents.values.get(key)}
-            )
+            assert {own.contents.values.get(key)} == latest(edits, own.edits, key)
 
 
 def latest(edits, numbers, name):

@@ -9,12 +9,12 @@ from colonnade.model.vault import Ancestor, Vault
 
 PATH = "/etc/colonnade/secrets-revision"
 PER_SECOND = 1_000_000
-"""A revision is a Unix time in microseconds. Up to 0.3.0, colonnade adds 1 for each change instead."""
+"""A revision is a Unix time in microseconds. A file without a history has a count of its changes instead."""
 FIRST_TIME = 10**15
 
 
 def revision_text(vault: Vault) -> str:
-    """Return the number and a fingerprint of the generated secrets. Older releases read exactly these two words."""
+    """Return the number and a fingerprint of the generated secrets."""
     return f"{vault.revision} {_fingerprint(vault)}\n"
 
 
@@ -24,7 +24,7 @@ def _fingerprint(vault: Vault) -> str:
 
 
 def latest_revisions(vault: Vault) -> Ancestor:
-    """Return the file's own revision, with the earlier revisions that an older release has not recorded."""
+    """Return the file's own revision, with the earlier revisions that its history lacks."""
     after_recorded = max((ancestor.revision + 1 for ancestor in vault.ancestors), default=0)
     return Ancestor(min(after_recorded, vault.revision), vault.revision, _fingerprint(vault))
 

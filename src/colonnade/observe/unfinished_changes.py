@@ -29,7 +29,6 @@ class Marks:
     live_number: int = 0
     """The number of the last change that went live."""
     changes: list[str] = field(default_factory=list)
-    has_two_generations: bool = False
 
 
 async def read_unfinished_changes(site: Site, fleet: Fleet) -> tuple[UnfinishedChange, ...]:
@@ -62,8 +61,6 @@ def parse_marks(app: str, text: str) -> Marks:
                 marks.live_number = (_document(document) or {}).get("number", 0)
             case [_, "change", change]:
                 marks.changes.append(change)
-            case [_, "two"]:
-                marks.has_two_generations = True
     return marks
 
 
@@ -86,9 +83,6 @@ def unfinished_changes(app: App, marks: Mapping[str, Marks]) -> Iterator[Unfinis
         command = f"colonnade rollback {intent['target']}" if verb == "rollback" else "colonnade deploy"
         yield UnfinishedChange(app.name, verb, f"a {verb} of {name}", f"{command} {option}", tuple(intents))
     changes = {server: of_server.changes for server, of_server in marks.items() if of_server.changes}
-    if not (intents or changes):
-        # A colonnade before 0.5.0 has left no mark.
-        changes = {server: ["apply"] for server, of_server in marks.items() if of_server.has_two_generations}
     for change in sorted({change for of_server in changes.values() for change in of_server}):
         servers = tuple(server for server, of_server in changes.items() if change in of_server)
         verb, _, process = change.partition("-")

@@ -80,8 +80,8 @@ def _contains(folder: Path, commit: str) -> bool:
 
 
 def conflict_stages(path: Path) -> list[bytes | None]:
-    """Return a conflicted file's common ancestor, our version and their version. None for each that git lacks."""
-    return [_run_git(path.parent, "cat-file", "blob", f":{stage}:./{path.name}") for stage in (1, 2, 3)]
+    """Return a conflicted file's two versions, ours and theirs. None for each that git lacks."""
+    return [_run_git(path.parent, "cat-file", "blob", f":{stage}:./{path.name}") for stage in (2, 3)]
 
 
 def _run_git(folder: Path, *words: str) -> bytes | None:

@@ -8,15 +8,11 @@ from urllib.parse import urlsplit
 
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.model.app import App
-from colonnade.model.design import Note
 from colonnade.model.site import Site
 from colonnade.spec.lab_network import LabNetwork
 
 BUCKET_CA = "bucket-ca.pem"
-"""In the lab's state folder. It is empty until `lab up` has started the S3 server, and an older lab lacks it."""
-SSH_KEY = "id_ed25519"
-"""In the same folder, once the lab has had machines."""
-WITHOUT_BUCKET = Note("info", "this lab keeps its backups on its servers, until `colonnade lab up` gives it a bucket")
+"""In the lab's state folder, once `lab up` has started the S3 server."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,11 +25,9 @@ class LabBucket:
 
 
 def backups_in_lab(options: BackupOptions, network: LabNetwork, state: Path) -> BackupOptions:
-    """Returns the backup options with the lab's bucket, or none in an older lab. Keeps the user's own bucket."""
+    """Returns the backup options with the lab's bucket. Keeps the user's own bucket."""
     if not options.bucket or _is_users_own(options.host, network):
         return options
-    if _is_older_lab(state):
-        return BackupOptions(days=options.days)
     return options.model_copy(update={"endpoint": network.bucket, "uri_style": "path", "ca": _ca(state)})
 
 
@@ -57,11 +51,6 @@ def lab_buckets(site: Site, network: LabNetwork) -> list[LabBucket]:
     if backups.bucket and backups.host == network.bucket:
         buckets.append(LabBucket(backups.bucket, backups.access_key or "", backups.secret_key or ""))
     return buckets
-
-
-def _is_older_lab(state: Path) -> bool:
-    """Returns whether an earlier release has created the lab's machines, and no S3 server for them."""
-    return (state / SSH_KEY).exists() and not (state / BUCKET_CA).exists()
 
 
 def _is_users_own(host: str, network: LabNetwork) -> bool:

@@ -12,7 +12,7 @@ from colonnade.components.keepalived.api import MoverOptions
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.public_certificates.api import CertificateOptions, DnsTable
 from colonnade.model.site import SSH_PORT, Access, Role, Server, Site, VirtualAddress, is_ipv6
-from colonnade.spec.lab_buckets import SSH_KEY, backups_in_lab, uploads_in_lab
+from colonnade.spec.lab_buckets import backups_in_lab, uploads_in_lab
 from colonnade.spec.lab_network import LabNetwork, lab_host_numbers, lab_network
 
 INTERNET_CAS = "internet-ca.pem"
@@ -44,7 +44,7 @@ def to_lab(site: Site, state: Path, first: Site | None = None) -> Site:
         operators=operators,
         access=Access(
             user="root",
-            key=state / SSH_KEY,
+            key=state / "id_ed25519",
             known_hosts=state / "known_hosts",
             via=via,
             user_config=False,

@@ -10,7 +10,6 @@ from typing import Any, TypeVar
 
 from colonnade.components.keepalived.api import MoverOptions
 from colonnade.components.nginx.api import NginxOptions
-from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.errors import UserError
 from colonnade.model.design import Note
@@ -36,7 +35,6 @@ from colonnade.spec.checks import servers as server_checks
 from colonnade.spec.checks.keys import validate
 from colonnade.spec.checks.problems import Problem, fail_on
 from colonnade.spec.environments import LAB, PRODUCTION, is_lab, read_spec
-from colonnade.spec.lab_buckets import WITHOUT_BUCKET
 from colonnade.spec.lab_site import to_lab
 from colonnade.spec.operators import build_operators, operator_problems
 from colonnade.spec.paths import resolve
@@ -120,10 +118,6 @@ def load(
     if not (pair := partners.pair_of(path, environment, drafts)):
         return load_alone(environment)
     first = load_alone(pair[0])
-    if WITHOUT_BUCKET in first.notes:
-        if environment == LAB:
-            return first
-        raise UserError(str(environment), "a standby follows a bucket, and this lab has none yet", "colonnade lab up")
     try:
         standby = load_alone(pair[1], first)
     except UserError as error:
@@ -165,10 +159,7 @@ def _load_alone(
     state = path.parent / ".colonnade" / (environment or PRODUCTION)
     require_own_state(state, is_lab=is_lab(path, environment))
     if is_lab(path, environment):
-        bucket = site.option(BackupOptions).bucket
         site = to_lab(site, first.state, first.site) if first else to_lab(site, state)
-        if bucket and not site.option(BackupOptions).bucket:
-            notes = (*notes, WITHOUT_BUCKET)
     else:
         # The lab has addresses and networks of its own.
         notes = (*notes, *networks.notes(site), *certificate_accounts.notes(site))

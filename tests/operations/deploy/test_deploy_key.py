@@ -174,7 +174,7 @@ def test_what_a_deploy_does_not_need_is_refused(server: str, sent: dict[str, Any
 
 
 def test_the_server_chooses_command_and_account_of_a_migration() -> None:
-    sent = {"verb": "migrate", "release": RELEASE, "limit": 9, "start": True, "seen": 0}
+    sent = {"verb": "migrate", "release": RELEASE, "limit": 9, "start": True, "seen": 0, "shown": 0}
     own = {"command": ["id"], "properties": ["User=root"], "reports": "/etc/hosts"}
     request = checked(granted("app1"), {**sent, **own, "unit": own})
     assert request.args == checked(granted("app1"), sent).args

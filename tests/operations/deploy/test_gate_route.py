@@ -24,11 +24,8 @@ from tests.sites import designed
 SITE = designed("guestbook").layout.site
 HEAD = b"HTTP/1.1 200 OK\r\nX-Worker: a-1\r\nSet-Cookie: a=b\r\n\r\n"
 ASKED = {"X-Worker": "secret:a-1", GATE_HEADER: "secret:a-1"}
-LATER = b"HTTP/1.1 503 Service Unavailable\r\nRetry-After: 60\r\n"
 PAGES = {
     **dict.fromkeys((b"/large", b"/unfinished"), HEAD + b"x" * 300_000),
-    b"/maintenance": LATER + b"\r\n",
-    b"/busy": LATER + f"{GATE_HEADER}: a-1\r\n\r\n".encode(),
 }
 FROM_HERE = Answer(200, {"from": "here"})
 
@@ -105,19 +102,12 @@ def test_a_lost_balancer_is_asked_only_once(world, tmp_path, monkeypatch):
     assert (world.asked, world.said) == (["lb1", "lb2", "lb2", "lb2"], [])
 
 
-def test_this_computer_asks_where_older_servers_refuse_a_deploy_key(world, tmp_path, monkeypatch):
-    refusal = "refused: this key cannot ask this server for 'pages'"
-    world.errors = {name: UserError(name, "failed on the server", detail=refusal) for name in ("lb1", "lb2")}
+def test_this_computer_asks_if_no_balancer_can(world, tmp_path, monkeypatch):
+    world.errors = {name: UserError(name, "failed on the server") for name in ("lb1", "lb2")}
     assert send(world, tmp_path, monkeypatch, "/large", rounds=2) == [FROM_HERE]
     assert world.asked == ["lb1", "lb2"]
-    reason = "because lb2 cannot do that: an older colonnade has applied it"
+    reason = "because lb2 cannot do that: failed on the server"
     assert world.said == [f"the workers are checked from this computer, {reason}"]
-
-
-def test_this_computer_asks_where_older_balancers_answer_with_the_maintenance_page(world, tmp_path, monkeypatch):
-    assert [answer.status for answer in send(world, tmp_path, monkeypatch, "/busy")] == [503]
-    assert send(world, tmp_path, monkeypatch, "/maintenance") == [FROM_HERE]
-    assert world.said[0].endswith("cannot do that: it answers with the maintenance page")
 
 
 def test_a_balancer_that_does_not_listen_says_nothing_about_a_worker(monkeypatch):

@@ -14,7 +14,6 @@ import pytest
 from colonnade.components.nginx.access_log import ACCESS_LOG
 from colonnade.errors import UserError
 from colonnade.onhost.lib.answers import Failed
-from colonnade.onhost.programs.deploy_keys.deploy_requests import checked
 from colonnade.onhost.steps import visitor_results
 from colonnade.operations.deploy import watch_visitors
 from colonnade.operations.deploy.page_counts import Count, chance, merged, page_kinds
@@ -197,11 +196,6 @@ def test_the_access_log_is_counted_once_by_worker_and_page(tmp_path, monkeypatch
     answers = visitor_results.count_answers("web", 0, "/healthz")
     assert answers["rows"] == [("a-1b", "GET /orders/:id", 2, 1), ("a-1", "(others)", 1, 0), ("", "GET /", 3, 3)]
     assert visitor_results.count_answers("web", answers["until"])["rows"] == []
-
-
-def test_a_deploy_key_of_0_6_0_can_still_read_the_log():
-    call = checked({"app": "web", "release": {"group": "web"}}, {"verb": "release", "op": "answers", "since": 7.0})
-    assert (call.func, call.args) == (visitor_results.count_answers, ("web", 7.0, ""))
 
 
 @pytest.fixture

@@ -92,10 +92,7 @@ def environment_path(app: App) -> str:
 
 
 def overrides_path(app: App, client: Client) -> str:
-    """Returns the path of the variables that connect a command to the database as this client.
-
-    An earlier version's `apply` wrote no such file.
-    """
+    """Returns the path of the variables that connect a command to the database as this client."""
     return f"{APPLIED}/{app.name}.{client}.env"
 
 
@@ -112,7 +109,7 @@ def unit_properties(
     `release` is a path like `releases/4f0c…` or `current`.
     """
     folder = f"{root(app)}/{release}"
-    files = (environment_path(app), f"-{overrides_path(app, client)}") if secrets else ()
+    files = (environment_path(app), overrides_path(app, client)) if secrets else ()
     return (
         f"User={account(app.name)}",
         f"Group={account(app.name)}",

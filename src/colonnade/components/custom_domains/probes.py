@@ -57,7 +57,6 @@ def read_lists(answer: Answer) -> Iterable[Problem]:
             reason = listing["problem"] or "no load balancer asks for the list"
             yield Problem(f"{app} gets no new custom domains: {reason}", "see docs/custom-domains.md", 0)
         for kind, (text, hint) in DANGERS.items():
-            # The daemon of an earlier version reports no dangers.
             if (danger := listing.get(kind)) and danger["names"]:
                 yield Problem(text.format(app=app, **danger), hint, max(0, danger["at"] - answer.now) / DAY)
 

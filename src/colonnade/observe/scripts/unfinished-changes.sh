@@ -9,9 +9,4 @@ for app in *; do
     for mark in "$app"/unfinished-*; do
         [ ! -e "$mark" ] || echo "$app change ${mark#*/unfinished-}"
     done
-    serving=0
-    for worker in "$app/workers/1" "$app/workers/1b"; do
-        [ ! -e "$worker" ] || [ -e "$worker.retired" ] || serving=$((serving + 1))
-    done
-    [ "$serving" != 2 ] || echo "$app two"
 done

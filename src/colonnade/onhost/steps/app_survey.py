@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import time
 from collections.abc import Collection, Sequence
-from typing import NotRequired, TypedDict
+from typing import TypedDict
 
 from colonnade.onhost.lib.answers import Document
 from colonnade.onhost.lib.commands import run
@@ -43,14 +43,12 @@ The state is systemd's ActiveState, or `waiting` for a predecessor, or `paused`,
 
 class SlotState(TypedDict):
     release: str
-    settings: NotRequired[str]
+    settings: str
     retired: bool
     workers: Units
 
 
 class Survey(TypedDict):
-    """A deploy key may get it from an older colonnade, without the fields that are not required."""
-
     current: str
     served: list[str]
     releases: dict[str, Document]
@@ -60,10 +58,10 @@ class Survey(TypedDict):
 
     A job's timer that was stopped is among them.
     """
-    has_candidate: NotRequired[bool]
-    is_held: NotRequired[bool]
-    live: NotRequired[Settings | None]
-    applied: NotRequired[Settings | None]
+    has_candidate: bool
+    is_held: bool
+    live: Settings | None
+    applied: Settings | None
     intent: Document | None
     history: list[Document]
     migrating: bool
@@ -113,12 +111,12 @@ def read_states(app: str, units: Sequence[str]) -> Units:
 
 
 @one_at_a_time()
-def read_logs(app: str, units: Sequence[str], since: float, age: float | None = None) -> str:
+def read_logs(app: str, units: Sequence[str], age: float) -> str:
     """Returns the last lines of the slot's units that have ended by themselves, or else of all its units.
 
-    The lines are at most `age` seconds old. The deploy key of an older colonnade sends only `since`, by its own clock.
+    The lines are at most `age` seconds old.
     """
-    since = since if age is None else time.time() - age
+    since = time.time() - age
     states = _states(app, _units_in(app, units), "")
     ended = [unit for unit, (_, restarts, _) in states.items() if restarts]
     chosen = ended or list(states)

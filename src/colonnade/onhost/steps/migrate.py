@@ -78,7 +78,7 @@ def run_migration(
     limit: int,
     seen: int,
     settings: str = "",
-    shown: int | None = None,
+    shown: int = 0,
 ) -> MigrationState:
     """Starts the migration if asked to. Waits for its end, more than `seen` reports, or more than `shown` bytes."""
     name, folder = migration_unit(app), f"{root_of(app)}/releases/{release}"
@@ -88,7 +88,7 @@ def run_migration(
         begin(name, folder, unit, limit)
     log, waited = f"{folder}/migrate.log", 0.0
     while is_at_work(name):
-        if shown is not None and waited >= OUTPUT_EVERY and (output := new_output(log, shown))["text"]:
+        if waited >= OUTPUT_EVERY and (output := new_output(log, shown))["text"]:
             return {"running": True, "reports": reports(unit), "output": output}
         if len(events := reports(unit)) > seen:
             return {"running": True, "reports": events}

@@ -78,10 +78,7 @@ async def _run_unit(remote: Remote, *, full: bool) -> str | None:
 
 
 def check_result(server: str, new: Sequence[Backup], journal: str | None, *, full: bool) -> None:
-    """Raises UserError unless the unit has succeeded and its new backups are what was asked for.
-
-    On a server of an older release the unit also succeeds after a corrupt page.
-    """
+    """Raises UserError unless the unit has succeeded and its new backups are what was asked for."""
     if damage := "; ".join(backup.damage for backup in new if backup.corrupt):
         if not new[-1].corrupt:
             raise UserError(server, f"the backup failed: {damage}. Its repetition from another member is good", REPAIR)
@@ -95,7 +92,5 @@ def check_result(server: str, new: Sequence[Backup], journal: str | None, *, ful
     if not new:
         raise UserError(server, "the repository has no new backup", "colonnade logs -u colonnade-backup")
     if full and all(backup.type != "full" for backup in new):
-        hint = (
-            "another backup was running, or the server has older programs: colonnade apply, then run the command again"
-        )
+        hint = "another backup was running: run the command again"
         raise UserError(server, "the new backup is not a full one", hint)

@@ -128,7 +128,7 @@ def completed(app: App, bundle: Bundle, output: Path) -> Bundle:
 
 
 def _written(folder: Path) -> tuple[Member, ...]:
-    """Returns the files and empty folders that the command has made. An older colonnade on a server sends none."""
+    """Returns the files and empty folders that the command has made."""
     if not folder.is_dir():
         return ()
     empty = (path for path in folder.rglob("*") if path.is_dir() and not any(path.iterdir()))

@@ -7,16 +7,13 @@ import ssl
 from collections import deque
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from http import HTTPStatus
 
-from colonnade.components.local_proxy.api import GATE_HEADER
 from colonnade.errors import UserError
 from colonnade.model.progress import Log, silent
 from colonnade.model.site import Role, Site
 from colonnade.observe.https import Answer, get
 from colonnade.observe.routes import alternate_balancers, unrouted_addresses
-from colonnade.onhost.lib.answers import not_granted
-from colonnade.onhost.steps.https import RETRY_AFTER, Head, request_pages
+from colonnade.onhost.steps.https import Head, request_pages
 from colonnade.operations.deploy.server_steps import in_time
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
@@ -43,8 +40,7 @@ class Balancers:
 class Route:
     """Sends requests from one load balancer.
 
-    This computer sends them to an address of the site only if no load balancer can. That is so on servers that
-    0.4.0 or older has applied: for a deploy key, and during maintenance.
+    This computer sends them to an address of the site only if no load balancer can.
     """
 
     def __init__(self, site: Site, host: str, context: ssl.SSLContext, balancers: Balancers) -> None:
@@ -70,7 +66,7 @@ class Route:
         return [name for name in self._names if name not in self._balancers.failed]
 
     async def _send_from(self, name: str, requests: Sequence[Request], within: float) -> list[Outcome]:
-        """Sends the requests from the load balancer `name`. Raises if it answers with the maintenance page."""
+        """Sends the requests from the load balancer `name`."""
 
         async def request(remote: Remote) -> list[Head | None]:
             limit = within + AROUND_REQUESTS * self._site.access.patience
@@ -78,8 +74,6 @@ class Route:
             return await in_time(remote.server, "its answer", limit, heads)
 
         heads = (await self._balancers.fleet.run_or_raise(request, [name]))[name]
-        if any(_is_maintenance_page(*head) for head in heads if head):
-            raise UserError(name, "it answers with the maintenance page")
         return [Answer(*head) if head else TimeoutError() for head in heads]
 
     async def _send_from_here(self, request: Request, within: float) -> Outcome:
@@ -98,15 +92,6 @@ class Route:
             return
         failed.add(name)
         if not self._usable():
-            log(f"the workers are checked from this computer, because {name} cannot do that: {_reason(error)}")
+            log(f"the workers are checked from this computer, because {name} cannot do that: {error.problem}")
             for address in unrouted_addresses(self._site):
                 log(f"{address} is not checked: this computer has no route to it")
-
-
-def _is_maintenance_page(status: int, headers: Mapping[str, str]) -> bool:
-    return status == HTTPStatus.SERVICE_UNAVAILABLE and RETRY_AFTER in headers and GATE_HEADER.lower() not in headers
-
-
-def _reason(error: UserError) -> str:
-    is_older = not_granted("pages") in (error.detail or "")
-    return "an older colonnade has applied it" if is_older else error.problem

@@ -6,7 +6,6 @@ import asyncio
 import json
 import re
 from collections.abc import Collection
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -53,9 +52,7 @@ class ReleaseStore:
         index_name = ".".join([f"{app}-{bundle.release}", *(layer.name for layer in bundle.layers), "json"])
         # A takeover reads from the time of this file when the release had been migrated.
         if index_name not in there:
-            # A server that an earlier colonnade has set up refuses this name from a deploy key.
-            with suppress(UserError):
-                await self._put(index_name, index)
+            await self._put(index_name, index)
         for name in unneeded(app, there | {index_name}, {bundle.release, *kept}):
             await self._keep("rm", name)
 

@@ -23,7 +23,7 @@ class MigrationOutput:
         return _visible(self._unfinished).strip()[:80]
 
     def new_lines(self, answer: MigrationState) -> list[str]:
-        """Returns the lines that this answer completes. A server with an older colonnade sends a deploy key none."""
+        """Returns the lines that this answer completes."""
         if not (output := answer.get("output")):
             return []
         self.shown, text = output["end"], self._unfinished + output["text"]

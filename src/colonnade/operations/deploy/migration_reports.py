@@ -25,7 +25,7 @@ def last_report(reports: Sequence[GuardReport], *events: str) -> GuardReport | N
 def may_repeat(reports: Sequence[GuardReport]) -> bool:
     """Returns whether the guard knows that the run has committed nothing but what its tool has recorded.
 
-    There is no last report from a guard that has crashed, nor from the guard of an older colonnade.
+    There is no last report from a guard that has crashed.
     """
     ended = last_report(reports, "ended")
     return ended is not None and not ended["unrecorded"]

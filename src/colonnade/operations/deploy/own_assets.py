@@ -59,7 +59,7 @@ def _release_paths(deploy: AppDeploy) -> list[str]:
 
 
 async def _page_files(servers: AppServers) -> PageFiles:
-    """Asks a load balancer. Returns nothing if that fails, as for a deploy key on servers of 0.6.0 or older."""
+    """Asks a load balancer. Returns nothing if that fails."""
     site, app = servers.layout.site, servers.app
     for name in servers.fleet.reached(site.with_role(Role.LB))[:1]:
         remote, headers = servers.fleet.remotes[name], own_headers(site, servers.layout.vault)

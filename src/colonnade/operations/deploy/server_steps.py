@@ -228,7 +228,7 @@ class AppServers:
     async def last_lines(self, server: Server, slot: int, since: float) -> str:
         """Returns what the slot has logged. `since` is by this computer's clock, which may differ from the server's."""
         age = max(0, time.time() - since) + ON_THE_WAY
-        return await self.on(server, read_logs, self.units(slot), since, age) or "(it printed nothing)"
+        return await self.on(server, read_logs, self.units(slot), age) or "(it printed nothing)"
 
     def drains(self, server: Server, slot: int) -> tuple[Drain, ...]:
         """Returns the drain of these workers at each web server."""

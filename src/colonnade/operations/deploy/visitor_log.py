@@ -32,11 +32,7 @@ class VisitorLog:
             try:
                 answers = await servers.on(web, count_answers, self.read_until.get(web, 0), ignored_path(servers.app))
             except UserError as error:
-                is_older = "this key cannot ask for" in error.problem + error.detail
-                problem = (
-                    "a deploy key can read the access log only after the next apply" if is_older else error.problem
-                )
-                self.unreadable[web] = f"{web.name}: {problem}"
+                self.unreadable[web] = f"{web.name}: {error.problem}"
                 return
             self.read_until[web] = answers["until"]
             rows.extend(answers["rows"])

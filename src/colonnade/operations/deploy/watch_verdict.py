@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from colonnade.onhost.steps.visitor_results import REFUSED_BY_PROXY, Row
+from colonnade.onhost.steps.visitor_results import Row
 from colonnade.operations.deploy.page_counts import (
     ANY_NAME,
     LEAST_FAILURES,
@@ -31,8 +31,6 @@ CHANCE_IN_OUTAGE = 0.02
 ENOUGH_REQUESTS = 20
 # The part of its time after which a watch ends if it cannot come to a verdict, and if it has seen no request at all.
 SHORTEST_PART, EMPTY_PART = 0.2, 0.1
-# A deploy key gets the proxy's word from the servers of 0.6.0.
-NO_WORKER = ("", REFUSED_BY_PROXY)
 UNJUDGED = "could not judge the release by its visitors"
 
 
@@ -88,7 +86,7 @@ def judge_release(
     """Judges the requests of a watch after this part of its time. Returns None if the watch has to go on."""
     if not rows and part >= EMPTY_PART:
         return Verdict(False, f"{UNJUDGED}: no visitor has come")
-    answered = [row for row in rows if row[0] not in NO_WORKER]
+    answered = [row for row in rows if row[0]]
     kinds = page_kinds(answered)
     new = count_by_kind((row for row in answered if row[0] in new_workers), kinds)
     old = count_by_kind((row for row in answered if row[0] not in new_workers), kinds)

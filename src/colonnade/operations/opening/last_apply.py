@@ -88,7 +88,6 @@ async def record_beginning(
     fleet: Fleet, servers: Collection[str], actual: Mapping[str, Actual], history: History
 ) -> None:
     """Record the history before any server changes. `colonnade` and `spec` stay those of the last complete apply."""
-    # Older releases expect both fields in every record.
     no_apply = {"colonnade": VERSION, "spec": ""}
     earlier = {name: actual[name].manifest.get("last_apply") or no_apply for name in servers if name in actual}
     await _record(fleet, earlier, history)

@@ -58,8 +58,6 @@ def require_rehearsable(session: Session, apps: Sequence[App]) -> list[App]:
 async def _copy(session: Session, fleet: Fleet) -> AsyncIterator[Remote]:
     """Archives the newest WAL, and runs a copy of the database on a replica during the context."""
     replica = await find_replica(session, fleet)
-    # Without this program the copy would reach other databases.
-    await replica.require(f"test -x {ROOT}/fetch-wal", "was set up by an older colonnade", hint="colonnade apply")
     await archive_wal(session, fleet)
     async with running_copy(replica, session.log):
         yield replica

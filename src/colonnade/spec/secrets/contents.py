@@ -116,7 +116,7 @@ class Stamp(Part):
 
     change: str
     digest: str = Field(repr=False)
-    """Of the part after that change. It reveals a later change by an older release."""
+    """Of the part after that change."""
 
 
 class Contents(Part):
@@ -137,7 +137,7 @@ class Contents(Part):
     """Names of the people who can open the file, by their public keys."""
     departures: tuple[Departure, ...] = ()
     history: tuple[Change, ...] = ()
-    """The oldest first. Older releases keep this field and the next, and add nothing to them."""
+    """The oldest first."""
     stamps: dict[str, Stamp] = {}
 
     def vault(self, now: datetime) -> Vault:

@@ -17,8 +17,6 @@ GENERATED = "generated-secrets"
 OPERATOR = "operator:"
 NOT_GENERATED = {"version", "written_by", "revision", "values", "operators", "history", "stamps"}
 ABSENT = ""
-# An older release adds 1 for each change, and must not reach a revision that is chosen here.
-SMALLEST_STEP = 1000
 
 
 def digests(contents: Contents) -> dict[str, str]:
@@ -34,7 +32,7 @@ def _digest(part: object) -> str:
 
 
 def caught_up(contents: Contents) -> Contents:
-    """Record the state of a new file, or what an older release has changed. Each copy gets the same record."""
+    """Record the state of a new file, or of a file whose history lacks its last changes. Copies get the same record."""
     last = contents.history[-1] if contents.history else None
     if last and last.revision == contents.revision and not _changed_parts(contents):
         return contents
@@ -50,7 +48,7 @@ def recorded(before: Contents, after: Contents, by: str, now: datetime) -> Conte
     """
     revision = after.revision
     if revision != before.revision:
-        revision = max(revision, int(now.timestamp() * PER_SECOND)) + SMALLEST_STEP + secrets.randbelow(PER_SECOND)
+        revision = max(revision, int(now.timestamp() * PER_SECOND)) + secrets.randbelow(PER_SECOND)
     elif not _changed_parts(after):
         return after
     fingerprint = latest_revisions(after.vault(now)).fingerprint

@@ -31,12 +31,6 @@ class Copy:
         """Returns whether this copy's history has the change."""
         return change.id in self.changes
 
-    def may_have(self, change: Change) -> bool:
-        """Return whether this copy has a change, or has a range of unrecorded revisions that may include it."""
-        return self.has(change) or any(
-            known.first <= change.revision < known.revision for known in self.changes.values()
-        )
-
     def describe(self, part: str) -> str:
         """Says whether this copy has the part set or removed, by whom and when."""
         change, is_set = self.last_change(part), part in self.digests
@@ -61,21 +55,15 @@ class ConflictError(Exception):
         self.conflicts = conflicts
 
 
-def merge(
-    contents: Contents, other: Contents, base: Contents | None, choices: Choices, by: str, now: datetime
-) -> Contents:
-    """Return contents with the changes of both copies. Raises ConflictError.
-
-    `base` is a common ancestor, if git has one. It decides where an older release has recorded no history.
-    """
+def merge(contents: Contents, other: Contents, choices: Choices, by: str, now: datetime) -> Contents:
+    """Return contents with the changes of both copies. Raises ConflictError."""
     ours, theirs = Copy(contents), Copy(other)
     if ours.has(theirs.contents.history[-1]):
         return contents
     if theirs.has(ours.contents.history[-1]):
         return other
     parts = sorted({*ours.contents.stamps, *theirs.contents.stamps})
-    common = Copy(base) if base else None
-    sources = {part: source for part in parts if (source := _newer_copy(part, ours, theirs, common))}
+    sources = {part: source for part in parts if (source := _newer_copy(part, ours, theirs))}
     chosen = dict.fromkeys(choices.keep, ours) | dict.fromkeys(choices.take, theirs)
     conflicts = [part for part in parts if part not in sources]
     if undecided := [part for part in conflicts if part not in chosen]:
@@ -91,17 +79,12 @@ def merge(
     return recorded(ours.contents, newer(merged), by, now)
 
 
-def _newer_copy(part: str, ours: Copy, theirs: Copy, base: Copy | None) -> Copy | None:
+def _newer_copy(part: str, ours: Copy, theirs: Copy) -> Copy | None:
     """Return the copy whose state of a part replaces the other copy's, or None for a conflict."""
     for copy, other in ((ours, theirs), (theirs, ours)):
-        # An older release leaves no stamp when it undoes its own change, so the other copy only seems to be behind.
-        if copy.has(other.last_change(part)) and not other.may_have(copy.last_change(part)):
+        if copy.has(other.last_change(part)) and not other.has(copy.last_change(part)):
             return copy
-    if ours.digest(part) == theirs.digest(part):
-        return ours
-    if base is None:
-        return None
-    return {ours.digest(part): theirs, theirs.digest(part): ours}.get(base.digest(part))
+    return ours if ours.digest(part) == theirs.digest(part) else None
 
 
 def _combined(sources: Mapping[str, Copy]) -> Contents:

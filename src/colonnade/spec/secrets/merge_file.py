@@ -27,11 +27,11 @@ def merge_file(loaded: Loaded, other: Path | None, choices: Choices = NO_CHOICES
     path = loaded.secrets_path
     files.private_folder(path.parent)
     with files.alone(path.parent):
-        contents, others, base = (unseal(path), [unseal(other)], None) if other else _read_conflict(path)
+        contents, others = (unseal(path), [unseal(other)]) if other else _read_conflict(path)
         merged = contents
         try:
             for copy in others:
-                merged = merge(merged, copy, base, choices, own_name(), datetime.now(UTC))
+                merged = merge(merged, copy, choices, own_name(), datetime.now(UTC))
         except ConflictError as error:
             raise _conflict_error(path, error) from None
         if merged is not contents or other is None:
@@ -43,20 +43,18 @@ def merge_file(loaded: Loaded, other: Path | None, choices: Choices = NO_CHOICES
     return [*differences(contents, merged), *warnings]
 
 
-def _read_conflict(path: Path) -> tuple[Contents, list[Contents], Contents | None]:
-    """Return the file, the two sides of its conflict, and their common ancestor if the operator can open that."""
-    ancestor, ours, theirs = conflict_stages(path)
+def _read_conflict(path: Path) -> tuple[Contents, list[Contents]]:
+    """Return the file, and the two sides of its conflict."""
+    ours, theirs = conflict_stages(path)
     if ours is None or theirs is None:
         hint = "commit your file and run git pull; or name the other copy: colonnade secrets merge FILE"
         raise UserError(path.name, "git has no conflict in this file", hint)
     sides = [unseal_content(side, path) for side in (ours, theirs)]
-    own_side, base = sides[0], None
+    own_side = sides[0]
     # The file may have been changed since the conflict. If git took it for text, it has conflict markers instead.
     with suppress(UserError):
         own_side = unseal(path)
-    with suppress(UserError):
-        base = unseal_content(ancestor, path) if ancestor else None
-    return own_side, sides, base
+    return own_side, sides
 
 
 def _conflict_error(path: Path, error: ConflictError) -> UserError:

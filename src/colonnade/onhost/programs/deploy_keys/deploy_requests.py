@@ -131,11 +131,9 @@ def workers_call(app: str, granted: ReleaseGrant, request: Document) -> partial[
             return partial(app_survey.read_states, app, granted_workers(granted, "units", request)["units"])
         case "why":
             units = granted_workers(granted, "units", request)["units"]
-            age = None if request.get("age") is None else number(request["age"], 1e10)
-            return partial(app_survey.read_logs, app, units, number(request["since"], 1e10), age)
+            return partial(app_survey.read_logs, app, units, number(request["age"], 1e10))
         case "answers":
-            # A key of 0.6.0 names no health page.
-            health_path = printable(request.get("health_path", ""))
+            health_path = printable(request["health_path"])
             return partial(visitor_results.count_answers, app, number(request["since"], 1e10), health_path)
         case "begin":
             names = granted_workers(granted, "names", request)["names"]
@@ -166,8 +164,7 @@ def migrate_call(app: str, granted: MigrateGrant, request: Document) -> partial[
     # To systemd 0 is no limit.
     limit = max(1, int(number(request["limit"], granted["limit"])))
     name, seen = release_id(request["release"]), int(number(request["seen"], 1e9))
-    # An older colonnade does not send `shown`, and expects no answer for new output.
-    shown = None if request.get("shown") is None else int(number(request["shown"], 1e12))
+    shown = int(number(request["shown"], 1e12))
     unit = granted_unit(granted, name)
     return partial(migrate.run_migration, app, name, unit, bool(request["start"]), limit, seen, shown=shown)
 
