@@ -9,8 +9,9 @@ import pytest
 
 from colonnade.components.app.environment import REFERENCES, SET, environment, expanded, unknown, values
 from colonnade.components.shared.postgres.clients import Client
+from colonnade.errors import UserError
 from colonnade.model.app import App
-from tests.sites import VAULT, design_of, example
+from tests.sites import VAULT, design_of, designed, example
 
 APP = App("shop", Path(), asgi="shop.main:app", secrets=("PAYMENT_KEY",))
 
@@ -83,3 +84,18 @@ def test_every_reference_has_a_value() -> None:
 @pytest.mark.parametrize(("value", "name"), [("${NO}", "NO"), ("${DOMAIN}$${NO}", None), ("${PAYMENT_KEY}", None)])
 def test_a_reference_to_nothing_is_found(value: str, name: str | None) -> None:
     assert unknown(value, APP.secrets) == name
+
+
+@pytest.mark.parametrize(
+    ("env", "problem"),
+    [
+        ({"BIG": "é" * 70_000}, "env.BIG: the value has 140,000 bytes, and Linux passes at most 131,067"),
+        ({"KEYS": "${SECRET_KEY}" * 5000}, "env.KEYS: the value has"),
+        ({f"PART{number}": "x" * 110_000 for number in range(20)}, "together, and Linux passes at most 2,000,000"),
+    ],
+    ids=["one", "references", "all"],
+)
+def test_variables_that_linux_would_not_pass_are_refused(env: dict[str, str], problem: str) -> None:
+    layout = designed("guestbook").layout
+    with pytest.raises(UserError, match=problem):
+        environment(layout, replace(layout.site.apps[0], env=tuple(env.items())))

@@ -11,8 +11,10 @@ from colonnade.components.shared.cache_socket import cache_socket
 from colonnade.components.shared.postgres.clients import PORTS, RUNS_POOL, SOCKET_FOLDERS, Client
 from colonnade.components.shared.rendering import render
 from colonnade.components.uploads.api import uploads_mount
+from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
+from colonnade.model.variable_sizes import ALL_VARIABLES, size_problem
 from colonnade.model.vault import Vault
 from colonnade.onhost.lib.role_names import reserve_of
 
@@ -146,7 +148,7 @@ def environment(
     record = [runs_variable(layout, app)] if app.jobs else []
     # Only after a rotation: many programs would take an empty text for a key.
     former = [(FALLBACKS, defaults[FALLBACKS])] if defaults[FALLBACKS] else []
-    return [
+    variables = [
         *((name, defaults[name]) for name in SET),
         *app.private_urls,
         *former,
@@ -154,6 +156,19 @@ def environment(
         *expanded(app, {**defaults, **secrets}),
         *secrets.items(),
     ]
+    _require_passable(app, dict(variables))
+    return variables
+
+
+def _require_passable(app: App, variables: Mapping[str, str]) -> None:
+    """Raises UserError for variables with which no worker could start. References count with their values."""
+    where, hint = f"apps.{app.spec_name}.env", "put large data into a file of the release, or into the database"
+    for name, value in variables.items():
+        if problem := size_problem(name, value):
+            raise UserError(f"{where}.{name}", problem, hint)
+    if (size := sum(len(f"{name}={value}".encode()) for name, value in variables.items())) > ALL_VARIABLES:
+        problem = f"the variables and secrets have {size:,} bytes together, and Linux passes at most {ALL_VARIABLES:,}"
+        raise UserError(where, problem, hint)
 
 
 def variables_file(layout: Layout, app: App, client: Client | None) -> str:

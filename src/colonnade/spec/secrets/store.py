@@ -10,6 +10,7 @@ from colonnade.components.pgbackrest.api import PASSPHRASE, backup_servers
 from colonnade.components.public_certificates.api import CertificateOptions
 from colonnade.errors import Exit, UserError
 from colonnade.model.option_values import VARIABLE
+from colonnade.model.variable_sizes import size_problem
 from colonnade.model.vault import Vault
 from colonnade.spec import atomic_files as files
 from colonnade.spec.checks.problems import Problem, fail_on, nearest
@@ -22,9 +23,6 @@ from colonnade.spec.tables.values import RULES
 from colonnade.spec.toml.positions import Keys
 
 # Encryption and certificates are imported where they are needed: they take longer than reading the spec.
-
-# Bytes of `NAME=value` and its end: MAX_ARG_STRLEN in execve(2), with pages of 4 KiB.
-LONGEST_VARIABLE = 131_072
 
 
 def open_vault(loaded: Loaded, now: datetime) -> Vault:
@@ -176,9 +174,7 @@ def set_secrets(loaded: Loaded, values: Mapping[str, str]) -> set[str]:
 def _require_passable(values: Mapping[str, str]) -> None:
     """Raises UserError for a value with which no program could be started."""
     for name, value in values.items():
-        size, most = len(value.encode()), LONGEST_VARIABLE - len(f"{name}=\0")
-        if size > most:
-            problem = f"the value has {size:,} bytes, and Linux passes at most {most:,} in this variable"
+        if problem := size_problem(name, value):
             hint = "compress it, or split it into several secrets"
             raise UserError(name, f"{problem}; no secret was changed", hint, exit_code=Exit.USAGE)
 
