@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 from time import time
 
@@ -17,7 +17,7 @@ from tests.lab.machines import on
 from tests.lab.releases import rewritten
 from tests.lab.sites import COMMAND, LabSite
 from tests.lab.traffic import traffic
-from tests.lab.upgrade.old_site import add_to_table, old_site
+from tests.lab.upgrade.old_site import UPLOADS, add_to_table, old_site
 from tests.lab.upgrade.sessions import ask_cache, counted_visits, new_session, visit
 from tests.lab.uploaded_files import run
 from tests.lab.waiting import until
@@ -34,62 +34,85 @@ MIGRATIONS = {FIRST_FORMAT: {"1", "2"}, SECOND_FORMAT: {"2"}}
 PORT = "apps.web.processes.port"
 
 
+@dataclass
+class Stored:
+    """What the old release has stored."""
+
+    keys: set[str]
+    session: str
+    moment: str = ""
+    """A time after the last key and the backup. Empty for the release without backups."""
+    backups: set[tuple[str, str]] | None = None
+
+
 @pytest.mark.parametrize("commit", TAKEN_OVER, ids=lambda commit: commit[:7])
 def test_the_site_of_a_release_is_taken_over_under_load(commit: str, tmp_path: Path) -> None:
     with old_site(commit, tmp_path) as old:
-        take_over(old, commit)
+        stored, site = store_data(old, commit), replace(old, command=COMMAND)
+        upgrade(site, commit)
+        all_data_is_there(site, commit, stored)
+        backups_and_releases_work(site, stored)
 
 
-def take_over(old: LabSite, commit: str) -> None:
-    site, session, spec = replace(old, command=COMMAND), new_session(), old.spec.read_text()
-    is_newest, has_backups, has_uploads = commit not in MIGRATIONS, commit != FIRST_FORMAT, '"media"' in spec
+def has_uploads(site: LabSite) -> bool:
+    return UPLOADS in site.spec.read_text()
+
+
+def store_data(old: LabSite, commit: str) -> Stored:
     # First: the first release cannot read the lab's state files once this version has.
-    if has_uploads:
+    if has_uploads(old):
         run(old, "a", "sh", "-c", "echo kept >media/photo")
     if commit == FIRST_FORMAT:
         assert ask_cache(old, "uploads", "INCR counter") == ":1"
-    with traffic(site) as before:
-        before.await_writes(20)
-    assert [visit(site, session), visit(site, session)] == [1, 2]
-    if has_backups:
+    with traffic(old) as running:
+        running.await_writes(20)
+    stored = Stored(set(running.seen.acknowledged), new_session())
+    assert [visit(old, stored.session), visit(old, stored.session)] == [1, 2]
+    if commit != FIRST_FORMAT:
         old.run("backup", "now", "-e", "lab")
-        moment, backups = ask(old, NOW), backup_list(old)
+        stored.moment, stored.backups = ask(old, NOW), backup_list(old)
+    return stored
 
-    plan = read_plan(site)
-    assert {title.partition(":")[0] for title in plan["migrations"]} & {"1", "2"} == MIGRATIONS.get(commit, set())
+
+def upgrade(site: LabSite, commit: str) -> None:
+    plan, is_newest = read_plan(site), commit not in MIGRATIONS
+    assert {title.partition(":")[0] for title in plan["migrations"]} - {"3"} == MIGRATIONS.get(commit, set())
     assert ("requests can fail" in plan["interruption"]) != is_newest, plan["interruption"]
     if is_newest:
-        assert not plan["refusals"]
+        assert not plan["refusals"] and not plan["migrations"]
     else:
         keep_old_defaults(site, plan)
     apply_under_load(site, may_fail_requests=not is_newest)
-
-    if PORT in spec:
+    if PORT in site.spec.read_text():
         processes_and_jobs_go_on(site)
         assert has_var_tmp_on_disk(site) == [not is_newest] * 2
     assert scrape_intervals(site) == {"20s"}
-    assert set(before.seen.acknowledged) <= keys(site)
-    assert visit(site, session) == 3
+
+
+def all_data_is_there(site: LabSite, commit: str, stored: Stored) -> None:
+    assert stored.keys <= keys(site)
+    assert visit(site, stored.session) == 3
     # A name and its value.
     assert ask_cache(site, "web", "CONFIG GET maxmemory-policy") == "*2"
     if commit == FIRST_FORMAT:
         assert ask_cache(site, "uploads", "INCR counter") == ":2"
         assert asked(site, "files.example.com", "/")[2] == "second app\n"
-    if has_backups:
-        open_copies(site)
-        assert backup_list(site) == backups, "the copies came from a backup of this version"
-    deploy_and_roll_back(site)
-
-    if has_uploads:
+    if has_uploads(site):
         assert run(site, "b", "sh", "-c", "cat media/photo && rm media/photo") == "kept\n"
-    if has_backups:
-        site.run("restore", "-e", "lab", "--to", moment, "--yes")
-        site.await_verdict()
-        assert keys(site) == set(before.seen.acknowledged)
-    else:
+
+
+def backups_and_releases_work(site: LabSite, stored: Stored) -> None:
+    deploy_and_roll_back(site)
+    if not stored.moment:
         assert "BACKUP_PASSPHRASE" in site.run("secrets", "list", "-e", "lab").stdout
         site.run("backup", "now", "-e", "lab")
-    if has_uploads:
+        return
+    open_copies(site)
+    assert backup_list(site) == stored.backups, "the copies came from a backup of this version"
+    site.run("restore", "-e", "lab", "--to", stored.moment, "--yes")
+    site.await_verdict()
+    assert keys(site) == stored.keys
+    if has_uploads(site):
         assert run(site, "c", "cat", "media/photo") == "kept\n"
 
 
