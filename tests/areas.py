@@ -60,6 +60,7 @@ GATE = Area(
     "apply/side_effects onhost/__init__ onhost/steps/apply onhost/steps/content onhost/steps/lock "
     "onhost/steps/site_identity observe/site_identity "
     "onhost/steps/plan_steps onhost/steps/probe onhost/steps/patroni_probe "
+    "onhost/steps/compiled_programs "
     "onhost/steps/read.py onhost/steps/replace_files onhost/lib/ onhost/steps/__init__ onhost/programs/__init__ "
     "operations/__init__ operations/deploy/__init__ "
     "operations/opening operations/operator operations/scripts operations/selection operations/session "
