@@ -47,6 +47,7 @@ UNITS = {
         colonnade-mover.service colonnade-certificates-boot.service colonnade-certificates.timer
         colonnade-haproxy-watch.service colonnade-failover.service colonnade-failover-boot.service
         colonnade-backup.timer colonnade-backup-watch.timer colonnade-backup-verification.timer
+        colonnade-overdue-query-watch.service
         colonnade-canary.service colonnade-access-log.timer colonnade-reserved-blocks.service
         colonnade-undrain.service colonnade-heal.service colonnade-access-log-sync.service
         colonnade-live-record-watch.service colonnade-hung-worker-watch.service
@@ -172,7 +173,7 @@ def test_data_stays_where_it_is(path: str, line: str, why: str) -> None:
 
 def test_apps_keep_their_role() -> None:
     """It owns the app's tables: another one may not read them."""
-    assert """'CREATE DATABASE "web" OWNER "web"'""" in file_of(site(), "a", "/etc/colonnade/databases/roles.sql")
+    assert """'CREATE DATABASE "web" OWNER "web" """ in file_of(site(), "a", "/etc/colonnade/databases/roles.sql")
 
 
 def test_programs_find_patronis_keys_in_etcd() -> None:

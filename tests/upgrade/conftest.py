@@ -7,7 +7,13 @@ from colonnade.upgrade import review
 from tests.apply.fleet import fleet_of
 from tests.apply.world import applied, read
 
-NOTHING_OLD = {"scrapes_every_10_seconds": False, "older_apps": {}, "unfinished": []}
+NOTHING_OLD = {
+    "scrapes_every_10_seconds": False,
+    "older_apps": {},
+    "pool_clients": {},
+    "evicted_keys": {},
+    "unfinished": [],
+}
 
 
 def applied_by(actual, version):

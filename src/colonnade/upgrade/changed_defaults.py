@@ -11,13 +11,18 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from packaging.version import Version
 
 from colonnade.model.upgrade import DefaultChange
-from colonnade.upgrade import kept_defaults
+from colonnade.upgrade import kept_defaults, safe_defaults
 from colonnade.upgrade.old_site import OldSite
 
 Entry = Callable[[OldSite], Iterable[DefaultChange]]
 
 CHANGES: Mapping[str, tuple[Entry, ...]] = {
     "0.8.0": (
+        safe_defaults.sessions,
+        safe_defaults.protections,
+        safe_defaults.processes,
+        safe_defaults.eviction,
+        safe_defaults.mail_ports,
         kept_defaults.process_defaults,
         kept_defaults.var_tmp,
         kept_defaults.scrape_interval,
