@@ -5,9 +5,8 @@ import sys
 
 import pytest
 
-from colonnade.components.shared.programs import single_file
 from colonnade.design.mail_ports import closed_mail_ports
-from colonnade.operations.effective_settings import parsed, problems
+from colonnade.operations.effective_settings import parsed, problems, program_with
 from tests.init.projects import write
 from tests.sites import designed
 
@@ -17,10 +16,8 @@ MAILERS = f"MAILERS = {{'default': {{'BACKEND': {CONSOLE}}}}}"
 
 def problems_of(folder, files, *target, **variables):
     write(folder, files)
-    program = single_file("app.read_settings")
-    output = subprocess.check_output(
-        [sys.executable, "-", *target], input=program, cwd=folder, env=variables, text=True
-    )
+    program = program_with(variables)
+    output = subprocess.check_output([sys.executable, "-", *target], input=program, cwd=folder, env={}, text=True)
     return [f"{text}: {cure}" for text, cure in problems(designed("trio").layout.site, parsed(output))]
 
 
@@ -53,6 +50,32 @@ def make():
 """
     (text,) = problems_of(tmp_path, {"shop.py": source}, "shop:make()")
     assert text.startswith("settings lead to localhost: FRONTEND_HOST")
+
+
+MODE = """import os, tempfile
+class Flask: ...
+DEVELOPMENT = {"DEBUG": True, "SQLALCHEMY_DATABASE_URI": os.environ.get("DEV_URL") or "sqlite:///dev.sqlite"}
+app = Flask()
+app.config = {"default": DEVELOPMENT, "production": {}}[os.getenv("SHOP_CONFIG") or "default"]
+tempfile.gettempdir()
+"""
+
+
+def test_a_switch_that_only_the_former_host_had_is_named(tmp_path):
+    debug, sqlite = problems_of(tmp_path, {"shop.py": MODE}, "shop:app")
+    assert debug.startswith("the app chooses its settings for development: DEBUG = True")
+    assert sqlite.startswith("the app keeps its data in a local SQLite file: SQLALCHEMY_DATABASE_URI")
+    assert debug.endswith("the app has read, and not found, DEV_URL, SHOP_CONFIG")
+    assert problems_of(tmp_path, {}, "shop:app", SHOP_CONFIG="production") == []
+
+
+def test_djangos_settings_are_found_by_the_module_that_is_served(tmp_path):
+    files = {
+        "wsgi.py": "import os\nos.environ.setdefault('DJANGO_SETTINGS_MODULE', 'shop')\napplication = None",
+        "shop.py": "DATABASES = {'default': {'ENGINE': 'django.db.backends.sqlite3'}}",
+    }
+    (text,) = problems_of(tmp_path, files, "wsgi:application")
+    assert text.startswith("the app keeps its data in a local SQLite file: DATABASES")
 
 
 def test_a_variable_with_a_closed_port_is_named_without_its_value():

@@ -5,7 +5,6 @@ import os
 import pty
 import sys
 import tomllib
-from dataclasses import replace
 from functools import partial
 
 import pytest
@@ -21,7 +20,6 @@ from colonnade.trial.facts.writes import Writes
 from colonnade.trial.report import Report
 from colonnade.trial.settings import served_target
 from colonnade.trial.spec_writer import SpecWriter
-from tests.trial.test_traces import APP
 
 HEAD = 'name = "shop"\ndomain = "a.example.com"\nservers.all.a = "203.0.113.2"\n'
 SPEC = f"""{HEAD}
@@ -188,8 +186,10 @@ def test_a_terminal_is_asked_and_what_was_typed_earlier_is_no_answer(monkeypatch
         ("gunicorn -b localhost:$PORT -c python:conf shop.wsgi:app --max-requests 9", "shop.wsgi:app"),
         ("env A=b:c gunicorn --bind unix:a.sock 'shop:create()'", "shop:create()"),
         ("uvicorn --factory shop:create", "shop:create()"),
+        ("/usr/bin/python3 /usr/local/bin/gunicorn --workers 2 shop.wsgi", "shop.wsgi:application"),
+        ("granian --interface wsgi shop:app", "shop:app"),
         ("node server.js", ""),
     ],
 )
 def test_the_application_whose_settings_are_checked(command, target):
-    assert served_target(replace(APP, wsgi=None, command=command)) == target
+    assert served_target(command) == target

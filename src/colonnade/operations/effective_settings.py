@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 import secrets
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import partial
 
@@ -57,11 +57,18 @@ async def _of_live_release(site: Site, app: App, remote: Remote) -> list[Finding
     return [Finding("warning", app.spec_name, *problem) for problem in problems(site, effective)]
 
 
-async def read_effective(remote: Remote, unit: str, invocation: Invocation) -> Effective | None:
-    """Runs an invocation of PYTHON. Returns None if the app's import fails."""
+async def read_effective(
+    remote: Remote, unit: str, invocation: Invocation, variables: Mapping[str, str] | None = None
+) -> Effective | None:
+    """Runs an invocation of PYTHON, with more `variables`. Returns None if the app's import fails."""
     bounded = replace(invocation, properties=(*invocation.properties, f"RuntimeMaxSec={LIMIT}"))
-    result = await remote.run(exec_command(unit, bounded, terminal=False), single_file("app.read_settings").encode())
+    result = await remote.run(exec_command(unit, bounded, terminal=False), program_with(variables or {}).encode())
     return parsed(result.text)
+
+
+def program_with(variables: Mapping[str, str]) -> str:
+    """Returns the program that reads the settings. It has the variables in its text, and so in no command line."""
+    return f"import os\nos.environ.update({dict(variables)!a})\nexec({single_file('app.read_settings')!a})\n"
 
 
 def parsed(output: str) -> Effective | None:
@@ -72,9 +79,13 @@ def parsed(output: str) -> Effective | None:
 
 def problems(site: Site, effective: Effective) -> Iterator[tuple[str, str]]:
     """Yields each problem with its cure."""
+    unset = f"; the app has read, and not found, {first_few(effective['unset'], 8)}" if effective["unset"] else ""
     if effective["development"]:
-        hint = "set the variable that selects production in env"
+        hint = f"set the variable that selects production in env{unset}"
         yield f"the app chooses its settings for development: {', '.join(effective['development'])}", hint
+    if effective["sqlite"]:
+        hint = f"set the variables behind it in env, with values such as ${{DATABASE_URL}}{unset}"
+        yield f"the app keeps its data in a local SQLite file: {', '.join(effective['sqlite'])}", hint
     host, port = effective["mail_host"], effective["mail_port"]
     if SENDS_NOTHING.search(effective["mail_backend"]):
         yield (

@@ -191,7 +191,7 @@ class Trial:
             await rounds.visits.check_health(app)
             visited += await rounds.visits.crawl(app)
             layout = rounds.visits.tunnel.layout
-            await check_settings(rounds.running.remote, layout, app, self.spec.site, self.report, ROUND)
+            await check_settings(rounds.running, layout, app, self.spec.site, ROUND)
             await rounds.prune(app)
         await rounds.run_jobs()
         await self._settle(rounds)

@@ -358,3 +358,11 @@ def test_compiled_modules_do_not_name_the_time_of_their_source(engine: FakeEngin
         engine.write(identity)
         releases.add(make().release)
     assert len(releases) == 1
+
+
+def test_a_program_that_the_image_lacks_is_named(engine: FakeEngine, make: Build) -> None:
+    lines = list[str]()
+    make(lines.append, migrate="./server.js && npx prisma migrate deploy")
+    assert [line for line in lines if "no such program" in line] == [
+        "warning: web: apps.web.migrate starts npx, and the image has no such program"
+    ]

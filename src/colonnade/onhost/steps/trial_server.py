@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import socket
 import struct
@@ -34,6 +35,11 @@ class QueueSample(TypedDict):
     blocked: int
     """Connections of the app that wait for an element."""
     has_pushed: bool
+
+
+class Process(TypedDict):
+    command: list[str]
+    variables: dict[str, str]
 
 
 def read_host() -> Host:
@@ -94,6 +100,23 @@ def count_packets(units: Sequence[str], ports: Sequence[int]) -> int:
         if process and sent and any(f"/{unit}.service" in _control_group(process[1]) for unit in units):
             total += int(sent[1])
     return total
+
+
+def read_processes(unit: str) -> list[Process]:
+    """Returns the command line and the variables with which each process of the unit has started."""
+    processes: list[Process] = []
+    for number in filter(str.isdigit, os.listdir("/proc")):
+        with suppress(OSError):
+            if f"/{unit}.service" in _control_group(number):
+                pairs = (entry.partition("=") for entry in _entries(f"/proc/{number}/environ"))
+                variables = {name: value for name, equals, value in pairs if name and equals}
+                processes.append({"command": _entries(f"/proc/{number}/cmdline"), "variables": variables})
+    return processes
+
+
+def _entries(path: str) -> list[str]:
+    with open(path, errors="replace") as file:
+        return [entry for entry in file.read().split("\0") if entry]
 
 
 def _control_group(process: str) -> str:

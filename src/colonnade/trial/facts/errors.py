@@ -99,6 +99,8 @@ def advice_for(app: App, error: str) -> Advice:
         return advice
     if "unsupported locale setting" in error and not app.image:
         return line_advice(Cure("packages", (*app.packages, "locales-all")))
+    if re.search(r"SSL is not enabled on the server|server does not support SSL", error):
+        return Advice(f'turn TLS to the database off, as with PGSSLMODE = "disable" in [apps.{app.spec_name}.env]')
     if "readonly database" in error:
         return Advice("use PostgreSQL: the app gets its address in DATABASE_URL")
     names = VARIABLE.findall(error)

@@ -1,4 +1,4 @@
-"""Prints what an app's effective settings say about development, mail and links. Runs in the app's own Python.
+"""Prints what an app's effective settings say about development, data, mail and links. Runs in the app's own Python.
 
 Reads Django's settings, or with an argument such as `shop:app` those of Flask and pydantic. Prints no secret.
 """
@@ -11,7 +11,7 @@ import json
 import os
 import re
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from importlib import import_module
 from pathlib import Path
 from typing import Any, TypedDict
@@ -20,6 +20,9 @@ MARK = "colonnade settings: "
 """Before the answer, because settings may print too."""
 LOCAL_URL = re.compile(r"https?://(localhost|127\.0\.0\.1|0\.0\.0\.0)\b")
 SENDS_MAIL = re.compile(rb"send_mail|EmailMessage|EmailMultiAlt|EMAIL_(BACKEND|HOST)|auth\.urls|PasswordReset|allauth")
+SQLITE_URL = re.compile(r"sqlite(\+\w+)?:///(?!:memory:).")
+OF_WORKERS = re.compile(r"PORT|COLONNADE_\w+")
+"""Workers have these variables, and this program does not."""
 SMTP = "django.core.mail.backends.smtp.EmailBackend"
 
 
@@ -32,13 +35,21 @@ class Effective(TypedDict):
     mail_port: str
     local_links: list[str]
     """Names of settings."""
+    sqlite: list[str]
+    """Names of the settings that keep a database in a file."""
+    unset: list[str]
+    """The variables that the app's source names, and that were looked up in vain while the app was imported."""
 
 
 def of_django(name: str) -> Effective:
     """Imports a Django settings module, and returns what it says about development and mail."""
     values = vars(import_module(name))
-    effective = judged(values)
+    # Django itself uses no URL, and the site's file may have replaced the database that a URL named.
+    effective: Effective = {**judged(values), "sqlite": []}
     effective["development"] += hidden_debug(name)
+    default = (values.get("DATABASES") or {}).get("default") or {}
+    if "sqlite" in str(default.get("ENGINE")):
+        effective["sqlite"].append("DATABASES")
     mailer = (values.get("MAILERS") or {}).get("default", {})
     options = mailer.get("OPTIONS", {})
     if any(SENDS_MAIL.search(path.read_bytes()) for path in sources()):
@@ -78,20 +89,25 @@ def hidden_debug(name: str) -> Iterator[str]:
                 yield f"DEBUG = True in {module.__name__}"
 
 
-def of_application(target: str) -> Effective:
-    """Imports the application `module:name`, and returns what its settings say about development and mail."""
+def load(target: str) -> Any:
+    """Imports the application `module:name`, or makes it with `module:name()`."""
     module, _, path = target.partition(":")
     application: Any = import_module(module)
     for name in path.removesuffix("()").split("."):
         application = getattr(application, name)
-    if path.endswith("()"):
-        application = application()
+    return application() if path.endswith("()") else application
+
+
+def of_application() -> Effective:
+    """Returns what the settings of the loaded application say about development and mail."""
     values: dict[str, Any] = {}
     # The target may be a wrapper around the framework's object.
     for candidate in gc.get_objects():
         classes = {base.__name__ for base in type(candidate).__mro__}
         if classes & {"Flask", "Quart"}:
             values |= candidate.config
+        elif "Starlette" in classes and candidate.debug:
+            values["DEBUG"] = True
         elif "BaseSettings" in classes:
             values |= {name.upper(): value for name, value in vars(candidate).items()}
     effective = judged(values)
@@ -103,7 +119,7 @@ def of_application(target: str) -> Effective:
 def judged(values: Mapping[str, Any]) -> Effective:
     """Returns what the settings of every framework show in the same way."""
     development = ["DEBUG = True"] if values.get("DEBUG") is True else []
-    links = []
+    links, sqlite = [], []
     for name, value in values.items():
         # isinstance would evaluate Django's lazy objects.
         is_text = type(value) is str or type(value).__name__.endswith("Url")
@@ -113,12 +129,51 @@ def judged(values: Mapping[str, Any]) -> Effective:
             development.append(f"{name} = {value}")
         elif LOCAL_URL.match(str(value)):
             links.append(name)
-    return {"development": development, "mail_backend": "", "mail_host": "", "mail_port": "", "local_links": links}
+        elif SQLITE_URL.match(str(value)) and re.fullmatch(r"(SQLALCHEMY_)?(DATABASE|DB)_UR[IL]", name):
+            sqlite.append(name)
+    return {
+        "development": development,
+        "mail_backend": "",
+        "mail_host": "",
+        "mail_port": "",
+        "local_links": links,
+        "sqlite": sqlite,
+        "unset": [],
+    }
+
+
+def watch_variables() -> dict[str, None]:
+    """Returns a table that gets the name of each variable that is looked up in vain from now on."""
+    missed: dict[str, None] = {}
+    kind: Any = type(os.environ)
+    look_up = kind.__getitem__
+
+    def watched(environ: object, name: str) -> object:
+        try:
+            return look_up(environ, name)
+        except KeyError:
+            missed[os.fsdecode(name)] = None
+            raise
+
+    # `get`, `in` and `os.getenv` all come through here.
+    kind.__getitem__ = watched
+    return missed
+
+
+def still_unset(missed: Iterable[str]) -> list[str]:
+    """Returns the variables that the app's own source names. Libraries look for many variables that no app needs."""
+    names = list(missed)
+    named = {word.decode() for path in sources() for word in re.findall(rb"""["'](\w+)["']""", path.read_bytes())}
+    return [name for name in names if name in named and name not in os.environ]
 
 
 def main() -> None:
+    missed = watch_variables()
+    # The module of a Django app names its settings. The variable keeps the application alive.
+    _application = None if os.environ.get("DJANGO_SETTINGS_MODULE") else load(sys.argv[1])
     django = os.environ.get("DJANGO_SETTINGS_MODULE")
-    effective = of_django(django) if django else of_application(sys.argv[1])
+    effective = of_django(django) if django else of_application()
+    effective["unset"] = still_unset(name for name in missed if not OF_WORKERS.fullmatch(name))
     print(f"\n{MARK}{json.dumps(effective)}", flush=True)
     # Threads that the app has started would keep Python running.
     os._exit(0)

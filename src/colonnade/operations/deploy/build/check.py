@@ -1,22 +1,24 @@
-"""What can be known of an app before a machine starts: its requirements exist, and so does the module that serves."""
+"""What can be known of an app before a machine starts: its requirements, its module and its programs exist."""
 
 from __future__ import annotations
 
 import ast
 import sys
 from collections.abc import Callable
+from functools import cache as cached
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.operations.deploy.build import requirements
+from colonnade.operations.deploy.build import programs, requirements
 from colonnade.operations.deploy.build import source_tree as tree
 from colonnade.operations.deploy.build.app_servers import normalised
 from colonnade.operations.deploy.build.archive import Member
 from colonnade.operations.deploy.build.build_or_pull import check_image
 from colonnade.operations.deploy.build.cache import default_cache
-from colonnade.operations.deploy.build.packages import Site
+from colonnade.operations.deploy.build.packages import Site, commands
 from colonnade.operations.deploy.build.project import read_toml
 from colonnade.operations.deploy.build.pythons import blaming_python, pythons_for
 from colonnade.operations.deploy.build.uploads import kept_folders
@@ -39,12 +41,14 @@ def check(app: App, target: Target, log: Callable[[str], None], cache: Path | No
 
 
 def _check_python_app(app: App, target: Target, log: Callable[[str], None], cache: Path) -> None:
-    """Checks the requirements and the entry point. Installs the packages if the app's files lack the entry's module."""
+    """Checks the requirements, the programs and the entry point. Installs the packages if only they can tell."""
     required = requirements.find(app.path, cache, target.python)
     project = read_toml(required.project / "pyproject.toml")
     site = Site(app, required, target, cache)
     if required.file is not None:
         site.choose(log)
+    programs.check_scripts(app, cached(partial(_shipped_files, app)))
+    programs.check_installed(app, cached(partial(_installed_programs, site, log)), log)
     files = tuple(Member(name, app.path / name) for name in tree.entry_files(app) if (app.path / name).is_file())
     if files or app.command is not None:
         tree.check_entry(app, files, None)
@@ -54,12 +58,27 @@ def _check_python_app(app: App, target: Target, log: Callable[[str], None], cach
         return
     # Only the packages tell whether one of them has the module.
     path, _ = site.install(log) if required.file else (None, ())
+    source = tree.read_source(app.path).members
+    tree.check_entry(app, (*source, *_own_package(site, source, log)), path)
+
+
+def _own_package(site: Site, source: tuple[Member, ...], log: Callable[[str], None]) -> tuple[Member, ...]:
+    """Returns the files that the project adds to its packages, if it has a build system."""
     from colonnade.operations.deploy.build import own_package
 
-    source = tree.read_source(app.path).members
-    tree.check_entry(
-        app, (*source, *own_package.install(app, required, target.python, source, cache, log).members), path
-    )
+    return own_package.install(site.app, site.requirements, site.target.python, source, site.cache, log).members
+
+
+def _shipped_files(app: App) -> set[str]:
+    return {member.name for member in tree.read_source(app.path, *kept_folders(app)).members if not member.folder}
+
+
+def _installed_programs(site: Site, log: Callable[[str], None]) -> set[str]:
+    """Installs the app's packages, and returns the names of their programs. A deploy uses the same installation."""
+    path, _ = site.install(log)
+    own = _own_package(site, tree.read_source(site.app.path, *kept_folders(site.app)).members, log)
+    names = (member.name for member in (*(commands(path, site.app) if path else ()), *own))
+    return {name.removeprefix("bin/") for name in names if name.startswith("bin/")}
 
 
 def _refuse_groups(folder: Path, project: dict[str, Any], missing: list[str]) -> None:

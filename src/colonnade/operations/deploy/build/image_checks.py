@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
+from posixpath import join, normpath
 
 from colonnade.errors import UserError
 from colonnade.model.app import App
@@ -12,6 +13,7 @@ from colonnade.model.plurals import first_few
 from colonnade.operations.deploy.build.image_start import PATH, ImageConfig, small_text
 from colonnade.operations.deploy.build.image_tree import ImageTree
 from colonnade.operations.deploy.build.private_files import is_private_file, is_private_folder
+from colonnade.operations.deploy.build.programs import programs_of
 from colonnade.operations.deploy.build.uploads import kept_folders
 
 PACKAGES = frozenset({"node_modules", "vendor", "site-packages", ".venv", "venv", "gems"})
@@ -99,6 +101,12 @@ def warnings(app: App, config: ImageConfig, tree: ImageTree) -> Iterator[str]:
         lines = " and ".join(f'"{ignored_as(app.path, name)}"' for name in private[:SHOWN])
         yield f"the image has files that look private: {named} (to leave them out, add {lines} to .dockerignore)"
     yield from start_warnings(start_lines(app, config, tree))
+    # An ENTRYPOINT may change PATH, or take the word for a name of its own.
+    for where, program in programs_of(app):
+        folders = (".",) if "/" in program else dict(config.env).get("PATH", PATH).split(":")
+        paths = (tree.resolve(config.absolute(normpath(join(folder, program)))) for folder in folders)
+        if not any(path in tree.members for path in paths):
+            yield f"{where} starts {program}, and the image has no such program"
     writable = app.image.writable if app.image else ()
     for volume in config.volumes:
         if volume not in writable and volume not in kept_folders(app):
