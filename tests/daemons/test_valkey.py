@@ -13,6 +13,7 @@ from colonnade.components.valkey.instance import GUARD
 from colonnade.model.recovery import FIRST_CACHE, LOST, ONLY_SERVER
 from colonnade.onhost.lib.valkey import ASK, ASK_SENTINEL, ROOT
 from colonnade.onhost.steps.cache_hand_over import hand_over_caches
+from colonnade.onhost.steps.cached_keys import delete_keys
 from colonnade.remote.agent import COMMAND, payload
 from tests.daemons import servers
 from tests.lab.waiting import until
@@ -129,6 +130,15 @@ def test_the_cache_hands_over_restarts_and_goes_on_alone(root, tmp_path, monkeyp
             start(member)
         first = await_primary(members)
         assert first.name == "a"
+
+        # After a restore only queues and counters stay, in each of Valkey's databases.
+        keys = "SET page text\\nSET session 7 EX 999\\nHSET user a b\\nEXPIRE user 999\\nINCR ids\\nLPUSH tasks a\\n"
+        for database in (0, 3):
+            first.run(f"(printf '{keys}'; seq -f 'SET page-%g text' 5000) | ASK_SECONDS=60 {ASK} web -n {database}")
+        for keep_queues, left in ((True, ["ids", "tasks"]), (False, [])):
+            step = payload(delete_keys, "web", keep_queues=keep_queues)
+            assert [json.loads(member.run(COMMAND, step))["answer"] for member in members] == [True, False, False]
+            assert [sorted(first.run(f"{ASK} web -n {n} KEYS '*'").split()) for n in (0, 3)] == [left, left]
         first.run(f"{ASK} web SET key kept")
 
         # A reload applies the settings. If Valkey refuses a setting, the reload has systemd restart Valkey.

@@ -14,6 +14,8 @@ FIRST_CACHE = "/etc/colonnade/first-cache"
 """On cache servers while a site of one server grows. It has that server's address, whose cache stays the primary."""
 UNFINISHED_RESTORE = "/etc/colonnade/unfinished-restore"
 """On database servers while a restore replaces their data. It has the command that finishes the restore."""
+STALE_CACHE = "/etc/colonnade/stale-cache"
+"""With `-of-APP`, on database servers from the loss of commits until that app's Valkey has been cleared."""
 UNFINISHED_RECOVERY = "/etc/systemd/system/patroni.service.d/90-unfinished-recovery.conf"
 """On database servers while `recover` promotes one of them. With it, Patroni does not start."""
 MARKERS = (FIRST_CACHE, HAS_DATABASE, LOST, ONLY_SERVER, STANDS_BY, TAKEOVER)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from colonnade.onhost.lib.valkey import ASK
 from tests.lab.backups.queries import ask
 from tests.lab.machines import on
 from tests.lab.releases import rewritten
@@ -27,7 +28,13 @@ def test_restores_pass_a_limit_that_was_raised_and_lowered(site: LabSite) -> Non
     site.run("apply", "-e", "lab", "--yes")
     site.await_verdict()
 
-    site.run("restore", "-e", "lab", "--to", ask(site, "SELECT clock_timestamp()"), "--yes")
+    ask(site, "CREATE SEQUENCE invoices")
+    moment = ask(site, "SELECT clock_timestamp()")
+    ask(site, "SELECT max(nextval('invoices')) FROM generate_series(1, 50)")
+    on(site, site.primary("valkey"), f"{ASK} web SET profile-of-50 Ada")
+    site.run("restore", "-e", "lab", "--to", moment, "--yes")
+    assert ask(site, "SELECT nextval('invoices')") == "51"
+    assert on(site, site.primary("valkey"), f"{ASK} web EXISTS profile-of-50").strip() == "0"
     # A replica whose replay has paused still streams, and confirms commits.
     position = ask(site, "SELECT pg_current_wal_lsn()")
     site.await_verdict()

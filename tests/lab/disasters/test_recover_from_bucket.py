@@ -55,6 +55,7 @@ def test_a_former_primary_gets_the_commits_of_its_successor_also_if_the_recovery
     site = with_bucket
     survivor, *others = roles(site)
     acknowledged = written(site)
+    site.run("psql", "-e", "lab", "--", "-c", "CREATE SEQUENCE invoices")
     site.lab("stop", survivor)
     successor = site.primary("patroni")
     acknowledged |= written(site)
@@ -80,6 +81,7 @@ def test_a_former_primary_gets_the_commits_of_its_successor_also_if_the_recovery
     print(output)
     assert lost_after(output) == lost_after(asked.stderr)
     assert acknowledged <= keys(site)
+    assert int(site.run("psql", "-e", "lab", "--", "-Atqc", "SELECT nextval('invoices')").stdout) > 1_000_000
     assert int(sql(site, survivor, "SELECT timeline_id FROM pg_control_checkpoint()")) > lost_timeline + 1
     on(site, survivor, ARCHIVE)
     uploads = f"\\connect {site.session.site.apps[0].uploads_database}"

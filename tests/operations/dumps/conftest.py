@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from contextlib import nullcontext
 from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 
@@ -52,6 +53,7 @@ def session(databases, monkeypatch):
     monkeypatch.setattr(import_export, "room_of", lambda *_: room)
     monkeypatch.setattr(import_export, "find_primary", returning(databases.primary))
     monkeypatch.setattr(import_export, "find_replica", returning(databases.replica))
+    monkeypatch.setattr(import_export, "empty_cache", AsyncMock())
     monkeypatch.setattr(import_export, "_migrate", returning(None))
     monkeypatch.setattr(copy_data, "_require_stoppable_jobs", returning(None))
     # The site is copied onto itself.

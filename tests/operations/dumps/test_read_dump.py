@@ -78,3 +78,25 @@ def test_a_dump_is_refused_wherever_it_is_cut() -> None:
 def test_what_is_no_dump_of_one_database(sql: bytes, problem: str) -> None:
     with pytest.raises(Refused, match=problem):
         passed(sql)
+
+
+def test_what_was_closed_to_all_roles_stays_closed() -> None:
+    closed = b"REVOKE ALL ON FUNCTION public.pay(amount integer)\nFROM PUBLIC;"
+    assert closed in passed(closed) and passed(closed).count(b"\n") == 1
+    later = b"REVOKE ALL ON FUNCTIONS FROM PUBLIC;"
+    assert passed(b'ALTER DEFAULT PRIVILEGES FOR ROLE "old app" ' + later) == b"ALTER DEFAULT PRIVILEGES " + later
+
+
+@pytest.mark.parametrize(
+    ("sql", "warnings"),
+    [
+        (b"REVOKE CONNECT ON DATABASE old FROM PUBLIC;", 0),
+        (b"REVOKE ALL ON FUNCTION pg_catalog.pg_try_advisory_xact_lock(bigint) FROM PUBLIC;", 0),
+        (b"GRANT ALL ON FUNCTION public.pay() TO PUBLIC;", 0),
+        (b"REVOKE ALL ON TABLE public.audit FROM u8f2k;", 1),
+        (b"SECURITY LABEL FOR anon ON COLUMN users.email IS 'MASKED WITH VALUE NULL';", 1),
+    ],
+)
+def test_other_privileges_are_left_out_and_a_lost_protection_is_named(sql: bytes, warnings: int) -> None:
+    missed = set[str]()
+    assert (passed(sql, missed), len(missed)) == (b"", warnings)

@@ -13,8 +13,9 @@ from colonnade.components.shared.postgres.paths import IMPORT_DATABASE
 from colonnade.errors import UserError
 from colonnade.operations.dumps import copy_data, dump_export
 from colonnade.operations.dumps import dumps as import_export
-from colonnade.operations.dumps.carry_over import carry_over
+from colonnade.operations.dumps.carry_over import carry_runs, carry_sequences
 from colonnade.operations.dumps.sources import source_of
+from colonnade.operations.sequences.targets import Former
 from tests.operations.dumps.postgres_on_loopback import APP, Postgres, wait_until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
@@ -53,6 +54,29 @@ def test_a_replica_gives_large_objects_views_and_sequences(session, databases, t
     assert not from_primary(session)
 
 
+def test_an_import_gives_no_id_out_twice_and_opens_nothing(session, databases, tmp_path):
+    closed = """CREATE FUNCTION pay() RETURNS int SECURITY DEFINER RETURN 1; REVOKE ALL ON FUNCTION pay FROM PUBLIC;
+        CREATE FUNCTION price() RETURNS int RETURN 1; ALTER DEFAULT PRIVILEGES REVOKE ALL ON FUNCTIONS FROM PUBLIC"""
+    databases.primary.sql(USERS + closed, user="web")
+    databases.primary.sql("REVOKE ALL ON FUNCTION pg_sleep(float8) FROM PUBLIC")
+    asyncio.run(import_export.export_database(session, APP, tmp_path / "dump"))
+    databases.primary.sql("SELECT setval('users_id_seq', 900)")
+
+    def import_dump():
+        asyncio.run(import_export.import_database(session, APP, source_of(str(tmp_path / "dump")), yes=True))
+
+    import_export.empty_cache.side_effect = [UserError("web", "its Valkey has no primary"), None]
+    with pytest.raises(UserError, match="Valkey"):
+        import_dump()
+    assert databases.primary.sql("SELECT nextval('users_id_seq')", user="web") == "901"
+    import_dump()
+    assert databases.primary.sql("SELECT nextval('users_id_seq'), pay()", user="web") == "902|1"
+    databases.primary.sql("CREATE FUNCTION later() RETURNS int RETURN 1", user="web")
+    may_call = "SELECT has_function_privilege('prometheus', '{}()', 'EXECUTE')"
+    assert [databases.primary.sql(may_call.format(name)) for name in ("pay", "later", "price")] == ["f", "f", "t"]
+    assert any("REVOKE for pg_sleep:" in line for line in session.logged)
+
+
 @pytest.mark.parametrize("more", ["", "CREATE TABLE colonnade.leases ()"], ids=["the same tables", "a new table"])
 def test_an_earlier_state_keeps_the_present_sequences_and_runs_of_jobs(databases, more):
     earlier = "CREATE SEQUENCE down INCREMENT -1; CREATE SEQUENCE gone START 7; CREATE SCHEMA colonnade"
@@ -61,11 +85,12 @@ def test_an_earlier_state_keeps_the_present_sequences_and_runs_of_jobs(databases
     later = """SELECT setval('users_id_seq', 900), setval('down', -90); DELETE FROM users;
         DROP SEQUENCE gone; CREATE SEQUENCE new; UPDATE colonnade.runs SET run = 2"""
     databases.primary.sql(f"{later}; {more}", user="web")
-    asyncio.run(carry_over(databases.primary, APP.name, print))
+    asyncio.run(carry_runs(databases.primary, APP.name))
+    asyncio.run(carry_sequences(databases.primary, APP.name, Former.COMPLETE, print))
     question = "SELECT count(*), nextval('users_id_seq'), nextval('down'), nextval('gone'), (TABLE colonnade.runs)"
     answer = databases.primary.sql(f"{question} FROM users", IMPORT_DATABASE, "web")
     databases.primary.sql(f'DROP DATABASE "{IMPORT_DATABASE}"', "postgres")
-    assert answer == "500|901|-91|7|2"
+    assert answer == "500|901|-91|1000007|2"
 
 
 def test_unlogged_tables_are_exported_and_an_import_warns_of_them(session, databases, tmp_path):

@@ -114,9 +114,10 @@ def site(steps, monkeypatch):
         | dict.fromkeys(("_record_last_commit", "discard_former_data", "update_extensions", "forget_migrations"))
         | {"await_mounts": {}, "room_warnings": []},
         abort: {"read_kept": {"a": "primary"}, "return_to_former_data": None, "await_mounts": {}},
-        one_app: dict.fromkeys(("find_primary", "load_exactly", "load_cron_jobs", "carry_over", "forget_migrations")),
+        one_app: dict.fromkeys(("find_primary", "load_exactly", "load_cron_jobs", "forget_migrations"))
+        | dict.fromkeys(("carry_runs", "carry_sequences", "mark_stale", "clear_stale")),
         one_app._AppRestore: {"confirm": [], "export": dump, "_name_undo": None},
-        one_app.NewDatabase: dict.fromkeys(("_run", "_drop", "finish")),
+        one_app.NewDatabase: dict.fromkeys(("_run", "_attempt", "finish")),
         maintenance: {"require_no_detached": None},
         restore_command: {"connect_and_visit": ""},
     }
@@ -177,7 +178,7 @@ def test_an_app_stays_closed_after_a_restore_that_0_6_0_has_begun(site):
 def test_an_app_serves_again_after_a_failure_unless_an_attempt_may_have_replaced_its_data(site, is_repeated, closed):
     if is_repeated:
         site.run(ONE_APP, fails=True)
-    one_app.carry_over.side_effect = UserError("a", "no runs")
+    one_app.carry_runs.side_effect = UserError("a", "no runs")
     with pytest.raises(UserError, match="no runs"):
         site.run(ONE_APP)
     assert site.closed() == closed

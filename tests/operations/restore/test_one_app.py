@@ -19,10 +19,14 @@ from colonnade.components.databases.api import APPLY
 from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.errors import UserError
 from colonnade.lab.host import environment
+from colonnade.onhost.steps.kept_data import kept_sequences
 from colonnade.operations.dumps import room
 from colonnade.operations.opening.unfinished_restore import app_restore_mark
 from colonnade.operations.restore import beside, one_app
+from colonnade.operations.restore.replace_database import DatabaseReplacement
 from colonnade.operations.restore.restore import RestoreRequest
+from colonnade.operations.sequences.stopped_database import advance_counters
+from colonnade.operations.sequences.targets import Former
 from colonnade.remote import agent
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
@@ -30,6 +34,7 @@ from tests.daemons.servers import designed_site
 from tests.daemons.test_replacement import exchange
 from tests.lab.aged_site import add_tables
 from tests.operations.dumps.postgres_on_loopback import Postgres
+from tests.operations.restore import test_programs
 from tests.operations.restore.test_programs import container, root, server
 from tests.postgres_paths import BIN
 
@@ -78,7 +83,7 @@ def open_session(server, tmp_path, monkeypatch, app_keys=""):
         monkeypatch.setattr(module, name, lambda *_, **__: nullcontext(Fleet({"a": remote})))
     for module, name in ((one_app, "find_primary"), (beside, "find_primary"), (beside, "find_replica")):
         monkeypatch.setattr(module, name, AsyncMock(return_value=remote))
-    for name in ("show_page", "hide_page"):
+    for name in ("show_page", "hide_page", "clear_stale"):
         monkeypatch.setattr(one_app, name, AsyncMock())
     return SimpleNamespace(site=layout.site, layout=lambda: layout, visitor_cas="", log=logged.append, logged=logged)
 
@@ -102,6 +107,7 @@ def test_one_app_goes_back_and_forth_while_its_numbers_and_other_databases_stay(
     restore(session, moment)
     assert server.ask(f"{AS_APP}TABLE invoices; SELECT nextval('invoices_id_seq')").split() == ["1", "502"]
     assert server.rows() == [1]
+    one_app.clear_stale.assert_called_once()
     server.run(f"[ ! -e {app_restore_mark('web')} ]; [ ! -e /var/lib/postgresql/beside ]")
 
     (undo,) = re.findall(r'state before: colonnade restore --to "(.*)" --app web', "\n".join(session.logged))
@@ -114,6 +120,37 @@ def test_one_app_goes_back_and_forth_while_its_numbers_and_other_databases_stay(
     load = "pg_restore -1 -O -f - | psql -U web -v ON_ERROR_STOP=1"
     asyncio.run(OnServer(session.site.servers[0], server, sudo=False).require(load, "failed", dump.read_bytes()))
     assert server.ask(f"{AS_APP}TABLE invoices") == "501"
+
+
+def test_a_whole_database_goes_back_while_its_numbers_do_not(server, session):
+    """The steps of `restore`, `restore --from-nothing`, `recover` and `take-over --lost` while Patroni is stopped."""
+    server.run(APPLY)
+    tables = """CREATE TABLE users (id serial PRIMARY KEY);
+        CREATE TABLE dropped (id bigint GENERATED ALWAYS AS IDENTITY);
+        CREATE TABLE kinds (id serial PRIMARY KEY); CREATE TABLE things (kind smallint REFERENCES kinds);
+        ALTER DATABASE web SET default_transaction_read_only = on"""
+    server.ask(AS_APP + tables)
+    moment, writes = datetime.now(UTC), f"{AS_APP}SET default_transaction_read_only = off;\n"
+    server.ask(f"{writes}INSERT INTO users SELECT FROM generate_series(1, 50); ALTER TABLE dropped DROP id")
+    server.archive()
+    layout, remote = session.layout(), OnServer(session.site.servers[0], server, sudo=False)
+    replacement = DatabaseReplacement(layout, Fleet({"a": remote}), "a", session.log)
+
+    def next_ids(knowledge):
+        former = asyncio.run(agent.ask(remote, kept_sequences))
+        asyncio.run(advance_counters(layout, remote, former, knowledge, session.log))
+        server.start()
+        ids = server.ask(f"{writes}SELECT nextval('users_id_seq'), nextval('dropped_id_seq'), nextval('kinds_id_seq')")
+        server.stop()
+        return ids
+
+    server.stop()
+    # An interrupted restore is repeated, and then has the values from before its first attempt.
+    for _ in range(2):
+        asyncio.run(replacement._keep_sequences(remote))
+        test_programs.restore(server, moment)
+    assert next_ids(Former.COMPLETE) == "51|1000001|1"
+    assert next_ids(Former.PARTIAL) == "1000052|2000003|3278"
 
 
 def contents(server):

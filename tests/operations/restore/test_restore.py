@@ -45,7 +45,7 @@ def replace_steps(steps, module):
     steps.note(module, "room_warnings", [])
     steps.note(module, "unfinished_restore")
     steps.note(DatabaseReplacement, "keep_present")
-    steps.note(DatabaseReplacement, "run", label=lambda replacement, _: f"replace, {replacement.primary} leads")
+    steps.note(DatabaseReplacement, "run", label=lambda replacement, *_: f"replace, {replacement.primary} leads")
 
 
 @pytest.fixture

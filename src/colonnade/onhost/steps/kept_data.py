@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 from typing import Literal
 
@@ -9,11 +10,11 @@ from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import require, run
 from colonnade.onhost.lib.copy_size import room_for_copy
 from colonnade.onhost.lib.database_volume import require_volume
-from colonnade.onhost.lib.files import exclusive, free_bytes, rename
+from colonnade.onhost.lib.files import exclusive, free_bytes, rename, text_or_empty, write_atomically
 
 KEPT = "/var/lib/postgresql/kept"
 """It has a folder with the name of a `Kind`, but only while that copy is whole."""
-PART = f"{KEPT}/part"
+PART, SEQUENCES = f"{KEPT}/part", f"{KEPT}/sequences.json"
 # A step goes on when its operator is gone. The next step waits for it, for at most these seconds.
 LOCK, PATIENCE = "/run/colonnade-kept.lock", 6 * 3600
 Kind = Literal["primary", "member"]
@@ -49,6 +50,16 @@ def keep_data(data: str, kind: Kind) -> bool:
             _copy(data, PART)
         rename(PART, f"{KEPT}/{kind}")
         return True
+
+
+def keep_sequences(values: dict[str, dict[str, int]]) -> None:
+    """Stores the last values of each app's sequences, until the kept data is discarded."""
+    os.makedirs(KEPT, exist_ok=True)
+    write_atomically(SEQUENCES, json.dumps(values), 0o600)
+
+
+def kept_sequences() -> dict[str, dict[str, int]]:
+    return dict(json.loads(text_or_empty(SEQUENCES) or "{}"))
 
 
 def put_back(data: str) -> None:

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from functools import partial
 from pathlib import Path
 from time import perf_counter
 
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.site import Role
+from colonnade.operations.caches import EMPTIED, empty_cache
 from colonnade.operations.database_servers import find_primary, find_replica
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.server_steps import AppServers
@@ -29,6 +31,7 @@ async def import_database(session: Session, app: App, source: Source, *, yes: bo
     planned = await plan_database_import(session, app, source)
     if not yes:
         session.log(f"Everything in the database of {app.name} is replaced by {source.name}, all at once.")
+        session.log(EMPTIED)
         if source.variables:
             session.log("Stop the writes to it first: what is written there from now on stays there.")
         await session.operator.ask("Go on?")
@@ -39,7 +42,8 @@ async def run_import(session: Session, planned: Import) -> float:
     """Loads the import on the primary, then migrates. Returns the seconds that both took."""
     started = perf_counter()
     async with open_operation(session, "db import") as fleet:
-        await planned.run(await find_primary(session, fleet), room_of(session, fleet), session.log)
+        empty = partial(empty_cache, session.site, fleet, planned.app)
+        await planned.run(await find_primary(session, fleet), room_of(session, fleet), empty, session.log)
         session.log(f"loaded, {perf_counter() - started:.0f} s")
         await _migrate(session, fleet, planned.app)
     return perf_counter() - started
@@ -51,10 +55,12 @@ async def follow_database(session: Session, app: App, source: Source, *, yes: bo
     tables = await _check_old_database(session, source)
     if not yes:
         session.log(f"Everything in the database of {app.name} is replaced by {source.name}.")
+        session.log(EMPTIED)
         await session.operator.ask("Go on?")
     async with open_operation(session, "db follow") as fleet:
         primary = await find_primary(session, fleet)
-        await follow(primary, room_of(session, fleet), planned, tables, session.log)
+        empty = partial(empty_cache, session.site, fleet, app)
+        await follow(primary, room_of(session, fleet), planned, tables, empty, session.log)
         return await copied(primary, app.name)
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+from collections.abc import Awaitable, Callable
 from dataclasses import replace
 
 from colonnade.errors import UserError
@@ -16,12 +17,13 @@ from colonnade.operations.dumps.new_database import subscription
 from colonnade.operations.dumps.room import Room
 from colonnade.operations.dumps.sources import Source
 from colonnade.operations.operator import Operator
+from colonnade.operations.sequences.targets import SET_SEQUENCES
 from colonnade.remote.connection import Remote
 from colonnade.remote.waiting import Wait
 
 # Seconds until what was written last has arrived; the writes to the old database have stopped by then.
 CATCH_UP = 120.0
-SUBSCRIBE, SET_SEQUENCES = sql_script("operations/dumps", "subscribe"), sql_script("operations/dumps", "set-sequences")
+SUBSCRIBE = sql_script("operations/dumps", "subscribe")
 HAS_REACHED, HAS_LATER_COMMIT = (
     sql_script("operations/dumps", "has-reached"),
     sql_script("operations/dumps", "has-later-commit"),
@@ -31,10 +33,12 @@ IS_FOLLOWING = "SELECT count(*) > 0 FROM pg_subscription WHERE subname = :'name'
 STOP_WRITES = "stop the writes to the old database, then run it again"
 
 
-async def follow(primary: Remote, room: Room, planned: Import, tables: str, log: Log) -> None:
+async def follow(
+    primary: Remote, room: Room, planned: Import, tables: str, empty_cache: Callable[[], Awaitable[None]], log: Log
+) -> None:
     """Copies the schema, then begins to copy the rows. `tables` is what `require_followable` has returned."""
     app, source = planned.app.name, planned.source
-    await replace(planned, source=source.of_schema()).run(primary, room, log)
+    await replace(planned, source=source.of_schema()).run(primary, room, empty_cache, log)
     old = old_database(primary, source)
     await old.ask(f"DROP PUBLICATION IF EXISTS {PUBLICATION}; CREATE PUBLICATION {PUBLICATION} {tables}")
     names = {"PGDATABASE": "dbname"}

@@ -25,6 +25,7 @@ ON_SEARCH_PATH = ("heroku_ext", "extensions")
 """Heroku and Supabase have these schemas on the search_path, and their dumps do not say so."""
 PREPARE = sql_script("operations/dumps", "prepare-import")
 SWAP = sql_script("operations/dumps", "swap-databases")
+SHUT_OUT = sql_script("operations/dumps", "shut-app-out")
 UNSUBSCRIBE = sql_script("operations/dumps", "unsubscribe")
 UNCHANGED = "nothing was changed"
 
@@ -50,9 +51,19 @@ class NewDatabase:
             await self._drop(IMPORT_DATABASE)
             raise
 
+    @asynccontextmanager
+    async def app_shut_out(self) -> AsyncIterator[None]:
+        """Keeps the app out of its present database until `swap`, or until the block fails."""
+        try:
+            await self._run(UNSUBSCRIBE, f"still follows another database; {UNCHANGED}")
+            await self._run(SHUT_OUT, f"cannot be replaced; {UNCHANGED}")
+            yield
+        except (UserError, asyncio.CancelledError):
+            await self._attempt('ALTER DATABASE :"name" CONNECTION LIMIT -1', self.app.name)
+            raise
+
     async def swap(self) -> None:
         """Gives the database the app's name, in one transaction."""
-        await self._run(UNSUBSCRIBE, f"still follows another database; {UNCHANGED}")
         await self._run(SWAP, f"cannot be replaced; {UNCHANGED}")
 
     async def finish(self, log: Log) -> None:
@@ -79,7 +90,8 @@ class NewDatabase:
         result = await self.primary.run(psql("postgres"), with_values(sql, **values))
         if result.status < 0:
             lost = "the connection was lost; the app has all of the new data or none"
-            raise unreachable(self.primary.server, lost, "look at the data, then run the command again")
+            hint = "look at the data; if the app has its old data, or cannot connect, run the command again"
+            raise unreachable(self.primary.server, lost, hint)
         if result.status:
             hint = "colonnade apply, if the spec has changed since the last one"
             raise UserError(self.app.name, problem, hint, detail=result.detail)
@@ -93,10 +105,12 @@ class NewDatabase:
         return ", ".join(('"$user"', "public", *hosted, *topology))
 
     async def _drop(self, database: str) -> Result:
-        """Drops the database by force. Returns the result and does not raise; a lost connection gives status -1."""
-        statement = with_values('DROP DATABASE IF EXISTS :"name" WITH (FORCE)', name=database)
+        return await self._attempt('DROP DATABASE IF EXISTS :"name" WITH (FORCE)', database)
+
+    async def _attempt(self, sql: str, database: str) -> Result:
+        """Runs SQL about the database `name`. Returns the result and does not raise; a lost connection gives -1."""
         try:
-            return await self.primary.run(psql("postgres"), statement)
+            return await self.primary.run(psql("postgres"), with_values(sql, name=database))
         except LOST as error:
             return Result(-1, b"", str(error).encode())
 

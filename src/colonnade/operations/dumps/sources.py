@@ -12,7 +12,7 @@ from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.errors import Exit, UserError
 from colonnade.operations.dumps.dump_files import CONTENTS, kind_of
 
-AS_SQL = "--no-owner --no-acl --no-publications --no-subscriptions"
+AS_SQL = "--no-owner --no-publications --no-subscriptions"
 PORTS = {"postgres": 5432, "postgresql": 5432}
 
 

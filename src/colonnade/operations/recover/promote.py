@@ -10,29 +10,26 @@ from colonnade.components.etcd import api as etcd
 from colonnade.components.patroni import api as patroni
 from colonnade.components.pgbackrest.api import STANZA
 from colonnade.components.shared.postgres.paths import AS_POSTGRES
-from colonnade.components.shared.postgres.psql import psql
-from colonnade.errors import UserError
 from colonnade.model.layout import Layout
 from colonnade.model.postgres import Postgres
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.recovery import UNFINISHED_RECOVERY
 from colonnade.model.scripts import durable_write, shell_script
-from colonnade.model.site import Server, apps_with_uploads
+from colonnade.model.site import Server
 from colonnade.model.step_programs import step_program
 from colonnade.onhost.lib.wal import format_position
 from colonnade.onhost.steps.new_etcd import NewCluster, make_new_cluster
 from colonnade.onhost.steps.replay_wal import Replay, replay_wal
-from colonnade.operations.recover.decide import STARTING
 from colonnade.operations.recover.in_unit import UNIT, run_in_unit
 from colonnade.operations.recover.promotion import Promotion
 from colonnade.operations.recover.state import State
 from colonnade.operations.recover.survey import WITHOUT_ARCHIVE, fetch_script
-from colonnade.operations.uploads.mounts import SKIP_NUMBERS
+from colonnade.operations.sequences.stopped_database import advance_counters
+from colonnade.operations.sequences.targets import Former
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import Wait, waiting_for
+from colonnade.remote.waiting import waiting_for
 
 WORK = "/var/lib/postgresql/recover"
-DATABASES_OF_PRIMARY = b"SELECT datname FROM pg_database WHERE NOT pg_is_in_recovery()"
 
 
 def hold_script(postgres: Postgres) -> str:
@@ -138,21 +135,9 @@ class Takeover:
         names = [name for name in self._members if name not in self.lost]
         await self.fleet.require(patroni.start_command(self.layout), "Patroni does not start", names)
 
-    async def skip_upload_numbers(self, promotion: Promotion) -> None:
-        """Advances JuiceFS's counters, as a restore does: app servers may have cached files of the lost commits."""
-        if not (apps := apps_with_uploads(self.layout.site)):
-            return
-        remote = self.fleet.remotes[promotion.survivor.name]
-        wait = Wait(STARTING, 0.2)
-        late = UserError(remote.server.name, "is not the primary yet", "colonnade logs -u patroni")
-        while not (databases := (await remote.run(psql("postgres"), DATABASES_OF_PRIMARY)).text.split()):
-            await wait.pause_or_raise(late)
-        # No replica may be left to confirm the commit.
-        statements = f"SET synchronous_commit = local;\n{SKIP_NUMBERS}".encode()
-        for app in apps:
-            if app.uploads_database in databases:
-                problem = f"the counters of the uploaded files of {app.name} cannot be advanced"
-                await remote.require(psql(app.uploads_database), problem, statements)
+    async def skip_lost_numbers(self, promotion: Promotion) -> None:
+        """Advances the sequences and the counters of uploads past what the lost commits may have used."""
+        await advance_counters(self.layout, self.fleet.remotes[promotion.survivor.name], {}, Former.PARTIAL, self.log)
 
     async def _keys_script(self, promotion: Promotion) -> str:
         """Returns the script that writes Patroni's keys.

@@ -14,6 +14,7 @@ from colonnade.model.probe import Status
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Role, Site
 from colonnade.observe.run_probes import run_probes
+from colonnade.operations.caches import CLEARED, clear_stale, mark_stale, try_clear_stale
 from colonnade.operations.database_servers import server_with_role
 from colonnade.operations.opening.lock import site_lock
 from colonnade.operations.opening.run_record import recorded_run
@@ -88,6 +89,9 @@ class Recovery:
                     break
                 await (self._promote(step, state) if step.survivors else self._take(step, state))
                 done.append(step)
+                # Valkey may have got its primary back in this step.
+                await try_clear_stale(self.layout.site, self.fleet)
+            await clear_stale(self.layout.site, self.fleet, self.log)
             with self._waiting("a write to succeed"):
                 return await self._committing_primary(), len(done)
 
@@ -161,14 +165,17 @@ class Recovery:
         if announced.end.is_ahead_of(promotion.end):
             raise UserError(self.layout.site.name, "less WAL is left than a moment ago", "run the command again")
         await takeover.replay(promotion)
+        if not step.has_all_commits:
+            # Before Patroni's keys: until then, a repeated command comes here again.
+            await takeover.skip_lost_numbers(promotion)
+            await mark_stale(self.layout.site, self.fleet, self.layout.site.apps)
+            await try_clear_stale(self.layout.site, self.fleet)
         if step.action is Action.NEW_ETCD:
             await takeover.new_etcd(step.servers[0], promotion)
         else:
             await takeover.write_keys(promotion)
         with self._waiting(f"{promotion.survivor.name} to start as the primary"):
             await takeover.start_patroni(promotion)
-            if not step.has_all_commits:
-                await takeover.skip_upload_numbers(promotion)
 
     def _archive_places(self, state: State) -> list[str]:
         site = self.layout.site
@@ -240,7 +247,8 @@ def _loss(step: Step, promotion: Promotion, state: State) -> str:
     """Returns the text that says which commits the promotion loses."""
     if step.has_all_commits:
         return "No acknowledged commit is lost."
-    return describe_loss(promotion, datetime.now(UTC), state.cluster.position if state.cluster else 0)
+    loss = describe_loss(promotion, datetime.now(UTC), state.cluster.position if state.cluster else 0)
+    return f"{CLEARED}\n{loss}"
 
 
 def _essence(step: Step) -> tuple[object, ...]:

@@ -36,6 +36,7 @@ from colonnade.operations.restore.replace_database import (
 )
 from colonnade.operations.restore.restore import update_restored_extensions
 from colonnade.operations.restore.saved_releases import deploy_saved
+from colonnade.operations.sequences.targets import Former
 from colonnade.operations.serving_site import fetch_takeover
 from colonnade.operations.session import Session
 from colonnade.operations.unused_data import find_unused_data
@@ -138,7 +139,7 @@ async def _restore_database(
             raise UserError(session.site.name, problem, hint, exit_code=Exit.NEEDS_CONFIRMATION)
         replacement = DatabaseReplacement(layout, databases, primary, session.log, COMMAND)
         async with unmounted_uploads(session.site, fleet):
-            await _replace(replacement, target, skip)
+            await _replace(replacement, fleet, target, skip)
             if as_of:
                 await bring_back_uploads(session, fleet, databases.remotes[primary], as_of)
         await mark_restore(databases, None)
@@ -157,15 +158,18 @@ async def _restore_database(
     return primary, last_commit or target.archived
 
 
-async def _replace(replacement: DatabaseReplacement, target: RecoveryTarget, skip: tuple[str, ...]) -> None:
+async def _replace(
+    replacement: DatabaseReplacement, fleet: Fleet, target: RecoveryTarget, skip: tuple[str, ...]
+) -> None:
     """Discards former data, keeps the present data, and restores the target on the database servers."""
     databases, primary = replacement.fleet, replacement.primary
     command = " ".join([COMMAND, *skip_options(skip)])
     await discard_former_data(databases)
     await mark_restore(databases, command)
     await replacement.keep_present(primary)
+    commands = recover_commands(replacement.layout.postgres, databases.remotes, primary, target)
     try:
-        await replacement.run(recover_commands(replacement.layout.postgres, databases.remotes, primary, target))
+        await replacement.run(commands, fleet, Former.PARTIAL)
     except NotRestored as error:
         other = await earlier_backup_hint(databases.remotes[primary], None, target, skip)
         way_back = f"for the data that these servers had: {ABORT}" if await read_kept(databases) else ""

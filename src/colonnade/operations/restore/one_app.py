@@ -16,12 +16,13 @@ from colonnade.model.site import Role
 from colonnade.operations.backup.listing import read_all_backups
 from colonnade.operations.backup.recovery_target import Goal
 from colonnade.operations.backup.server_programs import find_target
+from colonnade.operations.caches import CLEARED, clear_stale, mark_stale
 from colonnade.operations.database_servers import find_primary
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.server_steps import AppServers
 from colonnade.operations.detached import require_no_detached
 from colonnade.operations.dumps.ask_database import site_database
-from colonnade.operations.dumps.carry_over import carry_over
+from colonnade.operations.dumps.carry_over import carry_runs, carry_sequences
 from colonnade.operations.dumps.dump_import import require_extensions
 from colonnade.operations.dumps.exact_export import ExactDump, export_exactly
 from colonnade.operations.dumps.exact_load import load_cron_jobs, load_exactly
@@ -39,6 +40,7 @@ from colonnade.operations.restore.closing import hide_page, pause_app, resume_ap
 from colonnade.operations.restore.moments import describe_moment, require_within
 from colonnade.operations.restore.restore import RestoreRequest, match_releases
 from colonnade.operations.restore.restore_releases import AppRelease, changed_since, forget_migrations
+from colonnade.operations.sequences.targets import Former
 from colonnade.operations.session import Session
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -89,7 +91,8 @@ class _AppRestore:
         )
         for _, change in changes:
             session.log(f"  {change.describe(self.request.release)}")
-        session.log("Its sequences, the runs of its jobs, its uploaded files and its cache stay as they are.")
+        session.log("Its sequences, the runs of its jobs, and its uploaded files stay as they are.")
+        session.log(CLEARED)
         session.log("It goes on while that data is loaded. Then it is paused, and shows the maintenance page.")
         session.log("A copy beside the database is removed.")
         if not yes:
@@ -118,7 +121,11 @@ class _AppRestore:
             with waiting_for(server_lines(log), app.name, "the dump to be loaded"):
                 await room.watch(load_exactly(primary, app, dump, log))
             await self._close_app(primary, command)
-            await database.swap()
+            await mark_stale(self.session.site, self.servers.fleet, [app])
+            await clear_stale(self.session.site, self.servers.fleet, log)
+            async with database.app_shut_out():
+                await carry_sequences(primary, app.name, Former.COMPLETE, log)
+                await database.swap()
         await database.finish(log)
         await load_cron_jobs(primary, app, dump)
 
@@ -132,7 +139,7 @@ class _AppRestore:
             await show_page(self.session, self.servers.fleet, [app], "app")
             await pause_app(self.servers, self.session.log)
             await self._name_undo(primary)
-            await carry_over(primary, app.name, self.session.log)
+            await carry_runs(primary, app.name)
         except UserError:
             # An earlier attempt may have replaced the database, and not the release.
             if not is_repeated:

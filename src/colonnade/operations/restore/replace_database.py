@@ -9,7 +9,6 @@ from collections.abc import Iterable, Mapping
 from contextlib import closing
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from functools import partial
 
 from colonnade.components.databases.api import APPLY as APPLY_ROLES
 from colonnade.components.patroni.api import RESET, is_unknown, role_of, start_command
@@ -20,15 +19,16 @@ from colonnade.model.layout import Layout
 from colonnade.model.postgres import Postgres
 from colonnade.model.probe import Reading
 from colonnade.model.progress import Log, server_lines
-from colonnade.model.site import apps_with_uploads
 from colonnade.observe.run_probes import run_probes
 from colonnade.onhost.lib.wal import timeline_of
-from colonnade.onhost.steps.kept_data import keep_data
+from colonnade.onhost.steps.kept_data import keep_data, keep_sequences, kept_sequences
 from colonnade.operations.backup.recovery_target import RecoveryTarget
 from colonnade.operations.backup.server_programs import PROGRESS, WARNING
+from colonnade.operations.caches import clear_stale, mark_stale
 from colonnade.operations.database_servers import RESTORE_UNIT
 from colonnade.operations.restore.former_data import discard_former_data
-from colonnade.operations.uploads.mounts import skip_numbers
+from colonnade.operations.sequences.stopped_database import advance_counters, read_sequences
+from colonnade.operations.sequences.targets import Former, last_values
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -123,13 +123,17 @@ class DatabaseReplacement:
         timeline, position = answers[self.primary].decode().split()
         return Archived(timeline_of(timeline), position)
 
-    async def run(self, commands: Mapping[str, str]) -> None:
+    async def run(self, commands: Mapping[str, str], all_servers: Fleet, knowledge: Former) -> None:
         """Replace each server's data with its command, and start the cluster.
 
-        This may be run again after any failure.
+        Sequences and Valkey come before the start, while no app can write. This may be run again after any failure.
         """
         await self.stop()
         await self.replace(commands)
+        site, primary = self.layout.site, self.fleet.remotes[self.primary]
+        await advance_counters(self.layout, primary, await ask(primary, kept_sequences), knowledge, self.log)
+        await mark_stale(site, all_servers, site.apps)
+        await clear_stale(site, all_servers, self.log)
         await self.start_anew()
 
     async def keep_present(self, running_primary: str | None) -> None:
@@ -143,6 +147,19 @@ class DatabaseReplacement:
         await self.stop()
         with waiting_for(server_lines(self.log), self.primary, "a copy of the present data"):
             await self.fleet.run_or_raise(keep)
+            if running_primary:
+                await self._keep_sequences(self.fleet.remotes[running_primary])
+
+    async def _keep_sequences(self, primary: Remote) -> None:
+        """Stores the stopped primary's last values on all servers: a repeated restore may choose another primary."""
+        if await ask(primary, kept_sequences):
+            return
+        try:
+            values = {app: last_values(own) for app, own in (await read_sequences(self.layout, primary)).items()}
+            await self.fleet.run_or_raise(lambda remote: ask(remote, keep_sequences, values))
+        except UserError as error:
+            # Damaged data or a full disk may be the reason for the restore.
+            self.log(f"warning: the sequences cannot be read, so they will skip values: {error.problem}")
 
     async def last_commit(self) -> datetime | None:
         """Returns the time of the last commit that the primary's restore has replayed, if it has replayed any."""
@@ -167,8 +184,6 @@ class DatabaseReplacement:
             await self._follow()
         # Apps that came later have no database in the earlier state.
         await self._run(APPLY_ROLES, (self.primary,))
-        for app in apps_with_uploads(self.layout.site):
-            await self.fleet.run_or_raise(partial(skip_numbers, app=app), (self.primary,))
 
     async def start(self, names: tuple[str, ...]) -> None:
         """Returns when they lead or stream."""

@@ -21,6 +21,7 @@ from colonnade.operations.backup.recovery_target import (
     restore_to_undo,
 )
 from colonnade.operations.backup.server_programs import find_target
+from colonnade.operations.caches import CLEARED
 from colonnade.operations.database_servers import FAILOVER, database_fleet, primary_by_files
 from colonnade.operations.deploy.release_copies import choose_in_bucket
 from colonnade.operations.deploy.releases import Releases
@@ -46,6 +47,7 @@ from colonnade.operations.restore.restore_releases import (
     forget_migrations,
     match_release,
 )
+from colonnade.operations.sequences.targets import Former
 from colonnade.operations.session import Session
 from colonnade.operations.uploads.mounts import await_mounts, unmounted_uploads
 from colonnade.remote.connection import Remote
@@ -186,8 +188,9 @@ class _Restore:
         if self._has_whole_data(primary):
             await replacement.keep_present(primary)
         goal, target = self.plan.goal, self.plan.target
+        commands = restore_commands(postgres, self.databases.remotes, replacement.primary, target)
         try:
-            await replacement.run(restore_commands(postgres, self.databases.remotes, replacement.primary, target))
+            await replacement.run(commands, self.fleet, Former.COMPLETE)
         except NotRestored as error:
             other = await earlier_backup_hint(self.databases.remotes[error.where], goal, target, self.request.skip)
             way_back = f"to serve the former data again: {ABORT}" if await read_kept(self.databases) else error.hint
@@ -277,6 +280,7 @@ def _describe(plan: RestorePlan, request: RestoreRequest) -> str:
     lines = [
         f"The database goes back to {describe_moment(plan.moment)}. What was written in the {lost} since then is lost.",
         *(f"  {change.describe(request.release)}" for _, change in plan.changes),
+        CLEARED,
         "Visitors get the maintenance page meanwhile.",
         *((UNPROTECTED,) if plan.target.is_earlier_database else ()),
         *plan.target.warnings,

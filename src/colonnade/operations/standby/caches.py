@@ -13,6 +13,7 @@ from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role
 from colonnade.observe.run_probes import run_probes
 from colonnade.observe.status import primaries
+from colonnade.operations.caches import empty_cache
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.remote.connection import Remote
 
@@ -47,8 +48,8 @@ async def copy_caches(old: SiteServers, new: SiteServers) -> None:
 
 async def empty_caches(servers: SiteServers) -> None:
     """Deletes all keys of each app's Valkey. A site that has served before would bring back old sessions and tasks."""
-    for app, remote in (await cache_primaries(servers)).items():
-        await remote.require(f"{ASK} {app.name} FLUSHALL ASYNC", f"the Valkey of {app.name} cannot be emptied")
+    for app in servers.site.apps:
+        await empty_cache(servers.site, servers.fleet, app)
 
 
 def _copy_error(remote: Remote, app: App, output: bytes) -> UserError:

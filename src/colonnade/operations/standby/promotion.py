@@ -15,6 +15,8 @@ from colonnade.onhost.steps.follower import Follower
 from colonnade.onhost.steps.takeover_marks import Choice, read_choice, write_choice
 from colonnade.operations.backup.server_programs import find_target
 from colonnade.operations.restore.replace_database import STOP, DatabaseReplacement
+from colonnade.operations.sequences.stopped_database import advance_counters
+from colonnade.operations.sequences.targets import Former
 from colonnade.operations.standby.choices import lacks_segment, most_advanced
 from colonnade.operations.standby.following import LOGS, PATIENCE, Pace, await_followers, watch_followers
 from colonnade.operations.standby.site_servers import SiteServers
@@ -106,7 +108,7 @@ async def forget_choice(servers: SiteServers) -> None:
     await servers.databases.run_or_raise(lambda remote: ask(remote, write_choice, None))
 
 
-async def start_database(servers: SiteServers) -> None:
+async def start_database(servers: SiteServers, *, has_lost_commits: bool) -> None:
     """Promotes the chosen server, and starts Patroni on all. No app has run yet, so this may be repeated."""
     if not (choices := await _read_choices(servers)):
         raise UserError(servers.site.name, "no database server was chosen as the primary", AGAIN)
@@ -124,6 +126,8 @@ async def start_database(servers: SiteServers) -> None:
     marked = await databases.require(f"cat {STANDS_BY} 2>/dev/null && echo yes || true", "cannot be asked")
     verbs = {name: f"promote {choice['timeline']}" if name == primary else "replica" for name in marked if marked[name]}
     await replacement.replace({name: f"{FOLLOW} {verb}" for name, verb in verbs.items()}, "has stopped following")
+    if has_lost_commits and primary in verbs:
+        await advance_counters(servers.layout, databases.remotes[primary], {}, Former.PARTIAL, log)
     await servers.run_role("unmark")
     async with unmounted_uploads(servers.site, servers.fleet):
         await replacement.start_anew(f"{RESET} config")

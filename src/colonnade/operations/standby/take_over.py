@@ -246,7 +246,7 @@ class _Run:
     async def promote(self) -> None:
         """Stores the record on the new site, and starts its database with a primary."""
         await self.new.remember(self.record_in_force)
-        await promotion.start_database(self.new)
+        await promotion.start_database(self.new, has_lost_commits=self.record_in_force["lost"])
         await self.new.mark_stage(Stage.DATABASE_RUNS)
 
     async def start_apps(self) -> None:

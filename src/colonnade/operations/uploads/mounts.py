@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Collection
 from contextlib import asynccontextmanager
 
-from colonnade.components.shared.postgres.psql import psql
 from colonnade.components.uploads.api import uploads_unit
 from colonnade.errors import UserError
 from colonnade.model.app import App
@@ -15,7 +14,6 @@ from colonnade.model.scripts import sql_script
 from colonnade.model.site import Role, Site, apps_with_uploads
 from colonnade.observe.run_probes import run_probes
 from colonnade.operations.session import Session
-from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.waiting import Wait, waiting_for
 
@@ -23,12 +21,6 @@ SKIP_NUMBERS = sql_script("operations/uploads", "skip-upload-numbers")
 # A try that began without a database may take the unit's TimeoutStartSec of 90 s, and the next try follows.
 MOUNT_SECONDS = 110.0
 POLL_SECONDS = 0.5
-
-
-async def skip_numbers(primary: Remote, app: App) -> None:
-    """Advance JuiceFS's counters. Call this after a restore, and before the files are mounted."""
-    problem = f"the counters of the uploaded files of {app.name} cannot be advanced"
-    await primary.require(psql(app.uploads_database), problem, SKIP_NUMBERS.encode())
 
 
 @asynccontextmanager

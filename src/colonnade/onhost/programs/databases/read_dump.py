@@ -43,8 +43,23 @@ DATABASE_SETTING = pattern(rb"ALTER DATABASE NAME SET (NAME)")
 # Of --clean. The database is empty, and most of these would fail there.
 CLEANING = pattern(rb"DROP\b", rb"ALTER .*\bDROP\b", rb"SELECT pg_catalog\.lo_unlink\b")
 CREATES = pattern(rb"CREATE (?!OR REPLACE VIEW\b)")
+# Every role may call a function and use a type unless one of these statements has closed it. The site closes the
+# database itself, and for readers the functions of pg_catalog with which they could write or lock.
+CLOSES = pattern(
+    rb"REVOKE (?!.*\bON (?:DATABASE|TABLESPACE|PARAMETER)\s)"
+    rb"(?!.*\bON FUNCTION pg_catalog\.(?:lo_creat|lo_from_bytea|pg_logical_emit_message|pg_\w*advisory_\w*lock))"
+    rb".*\sFROM PUBLIC(?: CASCADE| RESTRICT)?\s*;\Z"
+)
+CLOSES_LATER = pattern(
+    rb"ALTER DEFAULT PRIVILEGES (?:FOR (?:ROLE|USER) NAME )?((?:IN SCHEMA NAME )?REVOKE .*\sFROM PUBLIC\s*;)"
+)
+# An object of an extension may be missing here, or closed already. One that stays open gives PostgreSQL's warning.
+TRY_TO_CLOSE = (
+    b"DO $colonnade$ BEGIN SET LOCAL client_min_messages = warning; %b EXCEPTION WHEN insufficient_privilege "
+    b"OR undefined_function OR undefined_object OR undefined_table OR invalid_schema_name THEN NULL; END $colonnade$;"
+)
 OF_OLD_SERVER = pattern(
-    rb"(?:GRANT|REVOKE|ALTER DEFAULT PRIVILEGES|SECURITY LABEL)\b",
+    rb"(?:GRANT|REVOKE|ALTER DEFAULT PRIVILEGES)\b",
     rb"ALTER .*[^,\s] OWNER TO NAME\s*;\Z",
     rb"(?:CREATE|DROP) DATABASE\b",
     rb"(?:CREATE|ALTER|DROP) (?:ROLE|GROUP|TABLESPACE|USER(?! MAPPING\b))\b",
@@ -61,6 +76,8 @@ OF_OLD_SERVER = pattern(
     rb"CREATE EXTENSION (?:IF NOT EXISTS )?\"?pg_cron\b",
 )
 MISSED = {
+    "security labels": pattern(rb"SECURITY LABEL\b"),
+    "limits on what a table's owner may do": pattern(rb"REVOKE .*\bON TABLE .*\sFROM (?!PUBLIC\b)"),
     "event triggers": pattern(rb"CREATE EVENT TRIGGER\b"),
     "publications and subscriptions": pattern(rb"CREATE (?:PUBLICATION|SUBSCRIPTION)\b"),
     "jobs of pg_cron": pattern(
@@ -223,11 +240,15 @@ def filtered(lines: Iterable[bytes], missed: set[str]) -> Iterator[bytes]:
         text = statement.text
         is_empty = is_empty and not CREATES.match(text)
         yield statement.before
-        if text.startswith(b"\\") or OF_OLD_SERVER.match(text) or (is_empty and CLEANING.match(text)):
-            yield b"\n" * text.count(b"\n")
+        if CLOSES.match(text):
+            yield TRY_TO_CLOSE % text
+        elif match := CLOSES_LATER.match(text):
+            yield b"ALTER DEFAULT PRIVILEGES " + b"\n" * text.count(b"\n", 0, match.start(1)) + match[1]
         elif kind := missed_kind(text):
             missed.add(kind)
             yield b"\n" * (text.count(b"\n") + sum(1 for _ in statement.rows))
+        elif text.startswith(b"\\") or OF_OLD_SERVER.match(text) or (is_empty and CLEANING.match(text)):
+            yield b"\n" * text.count(b"\n")
         else:
             yield repeatable(text)
             yield from statement.rows

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from colonnade.onhost.lib.own_files import beside_launcher
+from colonnade.onhost.lib.postgres import LOWEST_LIMITS
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.programs.pgbackrest.commands import call, call_pgbackrest, succeeds
 from colonnade.onhost.programs.pgbackrest.replay import Replay, server_options
@@ -53,14 +54,7 @@ class OwnData(Replay):
             max_logical_replication_workers=0,
             shared_buffers=self.settings["shared_buffers"],
             huge_pages="try",
-            # A promotion writes the limits into the WAL, and a replica that allows less stops there. So they are
-            # Patroni's lowest.
-            max_connections=25,
-            superuser_reserved_connections=0,
-            reserved_connections=0,
-            max_worker_processes=2,
-            max_wal_senders=3,
-            max_locks_per_transaction=32,
+            **LOWEST_LIMITS,
             max_prepared_transactions=self.prepared,
         )
         postgres = [f"{self.bin}/postgres", "-D", self.folder, "--cron.launch_active_jobs=off"]

@@ -1,5 +1,6 @@
 -- Gives the sequences the states in :'sequences'. A sequence that has gone further here stays as it is.
 -- One statement for each, since a transaction keeps the lock of each sequence that it has read.
+SET search_path = pg_catalog;
 SELECT
     format(
         'SELECT setval(%1$L, %2$s, %3$L) '
