@@ -114,7 +114,7 @@ def test_a_plan_that_has_changed_during_the_question_is_not_applied(terminal, wo
     [
         (["--apply"], None, True, [PLAN, "Apply and deploy?", "execute"]),
         (["--apply"], OLDER, True, [PLAN, "Apply, and deploy without that commit?", "execute"]),
-        (["--apply", "--yes"], OLDER, True, ["execute"]),
+        (["--apply", "--yes", "--overwrite"], OLDER, True, ["execute"]),
         ([], None, True, [PLAN, "Apply this together with the release?", "execute"]),
         ([], None, False, [PLAN, "Apply this together with the release?"]),
         ([], OLDER, True, [OLDER.question]),
@@ -124,6 +124,14 @@ def test_a_deploy_of_two_apps_with_changed_settings_asks_once(terminal, options,
     terminal.steps.spec.write_text(SPEC + "drain = 77\n")
     terminal.differences, terminal.step_back, terminal.answer = ["drain"], step_back, answer
     assert terminal.run("deploy", *options) == [*seen, "deploy", "deploy"]
+
+
+@pytest.mark.parametrize("options", [["--yes"], ["--yes", "--apply"]])
+def test_yes_does_not_undo_a_live_commit(terminal, options):
+    terminal.step_back = OLDER
+    with pytest.raises(UserError, match=r"(?s)lacks commit 1; nothing was deployed.*--overwrite"):
+        terminal.run("deploy", *options)
+    assert terminal.seen == []
 
 
 def test_a_commit_that_a_colleague_deploys_during_the_question_is_not_undone(terminal):

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import os
+import subprocess
 import threading
 from pathlib import Path
 
 import pytest
 
 from colonnade.errors import UserError
-from colonnade.spec.atomic_files import alone, create, replace
+from colonnade.spec.atomic_files import alone, create, private_folder, replace
 
 
 def test_create_never_replaces(tmp_path: Path) -> None:
@@ -59,3 +60,11 @@ def test_one_at_a_time(tmp_path: Path) -> None:
         events.append("first")
     thread.join(5)
     assert events == ["first", "other"]
+
+
+def test_git_is_not_offered_what_colonnade_keeps_beside_the_spec(tmp_path: Path) -> None:
+    subprocess.run(["git", "init", "-q", tmp_path], check=True)
+    state = tmp_path / ".colonnade/lab/try"
+    private_folder(state)
+    create(state / "id_ed25519", b"private")
+    assert not subprocess.run(["git", "status", "--short"], cwd=tmp_path, check=True, capture_output=True).stdout

@@ -109,16 +109,16 @@ def test_ssh_open_to_everybody_is_a_warning(loads: Loads) -> None:
     assert [note.severity for note in loaded.notes if "SSH" in note.text] == ["warning"]
 
 
-def test_x_keys_are_ignored_everywhere(loads: Loads) -> None:
-    text = (
-        'x-owner = "ops"\n'
-        + HEAD
-        + ALL
-        + "x-rack = [1, 2026-01-01]\n"
-        + APP
-        + "x-note = 1\n[x-more]\na = 1\n[balance]\nx-y = 1\n"
-    )
+def test_x_keys_are_ignored_where_they_would_be_unknown(loads: Loads) -> None:
+    text = 'x-owner = "ops"\n' + HEAD + ALL + APP + "x-note = [1, 2026-01-01]\n[x-more]\na = 1\n[balance]\nx-y = 1\n"
     assert loads(text).site == loads(HEAD + ALL + APP).site
+
+
+def test_a_name_may_begin_with_x(loads: Loads) -> None:
+    rule = '[access.x-ray]\npath = "/admin"\nallow = ["192.0.2.0/24"]\nx-note = 1\n'
+    site = loads(HEAD + ALL + 'x-1 = "203.0.113.99"\n' + APP + rule).site
+    assert [rule.name for rule in site.edge.access] == ["x-ray"]
+    assert "x-1" in site.by_name
 
 
 def test_a_byte_order_mark_and_windows_lines_are_fine(tmp_path: Path) -> None:

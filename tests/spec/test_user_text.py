@@ -91,9 +91,3 @@ def test_unusual_values_that_work_are_accepted(tmp_path: Path) -> None:
     tables = '[base]\nntp = ["fd00::1", "ntp.example.com nts"]\n[firewall]\negress = ["65535/udp"]\n'
     (tmp_path / "colonnade.toml").write_bytes(f'{SPEC}{tables}[backups]\nendpoint = "10.0.0.9:9000"'.encode())
     assert load(tmp_path / "colonnade.toml").site.name == "shop"
-
-
-def test_a_server_that_is_taken_for_a_note_is_a_warning(tmp_path: Path) -> None:
-    (tmp_path / "colonnade.toml").write_bytes(SPEC.replace("{ a", '{ x-1 = "192.0.2.4", x-rack = "7", a').encode())
-    notes = [note.text for note in load(tmp_path / "colonnade.toml").notes if "is ignored" in note.text]
-    assert notes == ["colonnade.toml:4:9: x-1 is ignored, as its name begins with x-: rename it if it is a server"]

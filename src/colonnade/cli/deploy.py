@@ -34,7 +34,7 @@ from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.connect import Deployer, bundles
 from colonnade.operations.deploy.deploy import Deployed, Options
 from colonnade.operations.deploy.deploy_key import DeployKey, take_deploy_key
-from colonnade.operations.deploy.preflight import Questions, SettingsDiffer, foresee_steps_back
+from colonnade.operations.deploy.preflight import Questions, SettingsDiffer, foresee_steps_back, refuse_steps_back
 from colonnade.operations.deploy.step_back import StepBack, announce
 from colonnade.operations.rehearse import rehearse as rehearsing
 from colonnade.spec.checks.unanswered import refuse_unanswered
@@ -47,6 +47,10 @@ AgainOption = Annotated[
 ]
 ApplyOption = Annotated[
     bool, typer.Option("--apply", help="apply the spec too: the app's changed settings start together with the release")
+]
+OverwriteOption = Annotated[
+    bool,
+    typer.Option("--overwrite", help="with --yes, also deploy a checkout that lacks the live commit"),
 ]
 RehearseOption = Annotated[
     bool, typer.Option("--rehearse", help="only try the migration, on a throwaway copy of the database")
@@ -72,6 +76,7 @@ def deploy(
     again: AgainOption = False,
     apply: ApplyOption = False,
     yes: YesOption = False,
+    overwrite: OverwriteOption = False,
     rehearse: RehearseOption = False,
     output: OutputOption = "text",
 ) -> None:
@@ -95,7 +100,10 @@ def deploy(
     report = deployed.append if output == "json" else show_deployed
     try:
         built = bundles(session, key.apps(app) if key else selected_apps(session.site, app))
-        options = Options(reachable, again, questions=Questions(ask=may_ask(session, yes)))
+        ask = may_ask(session, yes)
+        # A lab has one operator, who may switch branches.
+        refuse = not (ask or overwrite or session.loaded.is_lab)
+        options = Options(reachable, again, questions=Questions(ask=ask, refuse=refuse))
         run = partial(operation.deploy, session, built, on_live=report)
         plan = None if apply else _deploy_or_offer(session, run, options)
         if isinstance(session, Session) and (apply or plan):
@@ -124,8 +132,8 @@ async def _confirm_both(session: Session, built: Built, allowed: Allowed) -> tup
 
 def _deploy_or_offer(deployer: Deployer, run: RunDeploy, options: Options) -> Plan | None:
     """Deploys with the live settings. If the operator wants the spec's settings instead, returns the agreed plan."""
-    ask = options.questions.ask
-    questions = Questions(ask, offer_apply=ask and isinstance(deployer, Session), on_differences=_warn_of_differences)
+    offer_apply = options.questions.ask and isinstance(deployer, Session)
+    questions = replace(options.questions, offer_apply=offer_apply, on_differences=_warn_of_differences)
     try:
         asyncio.run(run(replace(options, questions=questions)))
     except SettingsDiffer:
@@ -143,9 +151,11 @@ def _apply_and_deploy(
     steps_back: list[StepBack] = []
     if options.questions.ask and not plan:
         plan, steps_back = asyncio.run(_confirm_both(session, built, allowed))
+    if options.questions.refuse:
+        refuse_steps_back(asyncio.run(foresee_steps_back(session, built, options.reachable)))
     names = [app.name for app, _ in built]
     asyncio.run(applying.apply(session, allowed, yes=yes, agreed=plan, deployed_next=names))
-    questions = Questions(options.questions.ask, agreed=steps_back, on_differences=_refuse_differences)
+    questions = replace(options.questions, agreed=steps_back, on_differences=_refuse_differences)
     asyncio.run(run(replace(options, applied=True, questions=questions)))
 
 

@@ -57,8 +57,8 @@ class Session:
 
     def with_ca(self) -> Session:
         """Writes the CA's certificate to a file, for curl and browsers."""
+        make_parents(self.loaded.state)
         if not self.ca_path.exists() or self.ca_path.read_text() != self.vault.ca_certs:
-            make_parents(self.loaded.state)
             self.loaded.state.mkdir(exist_ok=True)
             self.ca_path.touch()
             rewrite(self.ca_path, self.vault.ca_certs.encode())

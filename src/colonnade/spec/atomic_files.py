@@ -11,6 +11,9 @@ from pathlib import Path
 
 from colonnade.errors import UserError
 
+STATE = ".colonnade"
+"""The folder beside the spec, with a folder for each environment."""
+
 
 def create(path: Path, content: bytes) -> bool:
     """Writes a file that only its owner may read; False when there is one already, which stays as it is."""
@@ -52,14 +55,23 @@ def private_folder(path: Path) -> None:
 
 
 def make_parents(path: Path) -> None:
-    """Creates the folders above the path. Root gives them to the owner of the project, whose commands need them too."""
+    """Creates the folders above the path, and hides colonnade's own folder from git: it has a lab's private keys."""
     for folder in reversed(path.parents):
         if not folder.exists():
             folder.mkdir(exist_ok=True)
-            above = folder.parent.stat()
-            # Only root may, and only on a file system that has owners.
-            with suppress(OSError):
-                os.chown(folder, above.st_uid, above.st_gid, follow_symlinks=False)
+            _give_to_owner(folder)
+        if folder.name == STATE:
+            with suppress(FileExistsError), (folder / ".gitignore").open("x") as rules:
+                rules.write("*\n")
+                _give_to_owner(folder / ".gitignore")
+
+
+def _give_to_owner(path: Path) -> None:
+    """Gives what root has created to the owner of the project, whose commands need it too."""
+    above = path.parent.stat()
+    # Only root may, and only on a file system that has owners.
+    with suppress(OSError):
+        os.chown(path, above.st_uid, above.st_gid, follow_symlinks=False)
 
 
 @contextmanager

@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from colonnade.components.app.api import differences, fingerprints
-from colonnade.errors import UserError
+from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.progress import silent
 from colonnade.operations.deploy.build.bundle import Bundle
@@ -28,6 +28,8 @@ class Questions:
 
     ask: bool = False
     """The operator has to confirm a deploy from a checkout that lacks the live commit."""
+    refuse: bool = False
+    """Nobody can be asked, so such a deploy is refused."""
     agreed: Collection[StepBack] = ()
     """What the operator has confirmed already."""
     offer_apply: bool = False
@@ -69,12 +71,21 @@ async def ask_questions(
             questions.on_differences(deploy.app, names)
             has_differences = True
     steps_back = [step for step in _steps_back(deploys) if step not in questions.agreed]
+    if questions.refuse:
+        refuse_steps_back(steps_back)
     if questions.offer_apply and has_differences and not steps_back:
         raise SettingsDiffer
     for deploy in deploys:
         deploy.releases.servers.require_packages(deploy.app_servers)
     await announce(deployer.operator, *steps_back, ask=questions.ask)
     return steps_back
+
+
+def refuse_steps_back(steps_back: Iterable[StepBack]) -> None:
+    """Raises UserError if the deploy would undo a live commit."""
+    for step in steps_back:
+        hint = f"{step.hint}; to undo them: colonnade deploy --overwrite"
+        raise UserError("", f"{step.problem}; nothing was deployed", hint, exit_code=Exit.NEEDS_CONFIRMATION)
 
 
 async def foresee_steps_back(session: Session, built: Sequence[tuple[App, Bundle]], reachable: bool) -> list[StepBack]:

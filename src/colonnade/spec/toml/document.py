@@ -18,12 +18,11 @@ from colonnade.spec.toml.positions import Keys, Positions, index
 from colonnade.spec.toml.syntax_errors import not_toml
 from colonnade.spec.user_text import decode
 
-IGNORED = "x-"
+NOTE = "x-"
 LARGEST = 2**63
 """TOML promises whole numbers of 64 bits, no more."""
 ENDLESS_KEY = re.compile(r"""(?m)(?:^|[{,])[ \t\[]*+(?:(?:[\w-]++|"[^"\n]*+"|'[^'\n]*+')[ \t]*+\.[ \t]*+){100}""")
 """The time and memory that tomllib takes for a key grow with the square of its parts."""
-ADDRESS = re.compile(r"[0-9.]{7,15}|[0-9a-fA-F]*:[0-9a-fA-F:]+")
 
 
 @dataclass(frozen=True)
@@ -38,16 +37,15 @@ class Document:
         return sha256(json.dumps(self.data, sort_keys=True).encode()).hexdigest()[:16]
 
     def without(self, *keys: str) -> Document:
-        return Document(_without(self.data, keys), self.positions.without(keys), self.warnings)
+        return Document(_without(self.data, keys), self.positions.without(keys))
 
     def under(self, overlay: Document) -> Document:
         """Returns this document with the overlay's tables merged into its tables, and all other values replaced."""
-        warnings = (*self.warnings, *overlay.warnings)
-        return Document(_merged(self.data, overlay.data), self.positions.under(overlay.positions), warnings)
+        return Document(_merged(self.data, overlay.data), self.positions.under(overlay.positions))
 
 
 def read(path: Path, drafts: Mapping[str, str]) -> Document:
-    """Reads a TOML file, or the text in its place, without its `x-` keys.
+    """Reads a TOML file, or the text in its place, without its notes.
 
     Raises UserError for a file that is missing, unreadable or not TOML.
     """
@@ -59,14 +57,13 @@ def read(path: Path, drafts: Mapping[str, str]) -> Document:
 
 
 def _parsed(file: str, text: str) -> Document:
-    """Parses the text into a `Document` without its ignored keys. Raises for invalid TOML or unusable values."""
+    """Parses the text into a `Document` without its notes. Raises for invalid TOML or unusable values."""
     try:
         whole = tomllib.loads(text)
     except tomllib.TOMLDecodeError as error:
         raise not_toml(file, text, str(error)) from None
-    data, positions = _without_notes(whole), index(file, text)
-    document = Document(data, positions, tuple(_ignored_servers(whole, positions)))
-    fail_on(_unusable(data, ()), document.positions)
+    document = Document(_without_notes(whole, ()), index(file, text))
+    fail_on(_unusable(document.data, ()), document.positions)
     return document
 
 
@@ -82,25 +79,21 @@ def read_text(path: Path) -> str:
         raise UserError(path.name, f"cannot be read: {error}", "name a readable file with -f") from None
 
 
-def _without_notes(value: Any) -> Any:
-    """Returns the value without the keys that begin with `IGNORED`, at any depth."""
+def _without_notes(value: Any, keys: Keys) -> Any:
+    """Returns the value without its notes, at any depth."""
     if isinstance(value, dict):
-        return {key: _without_notes(item) for key, item in value.items() if not key.startswith(IGNORED)}
-    return [_without_notes(item) for item in value] if isinstance(value, list) else value
+        return {key: _without_notes(item, (*keys, key)) for key, item in value.items() if not _is_note((*keys, key))}
+    return [_without_notes(item, (*keys, i)) for i, item in enumerate(value)] if isinstance(value, list) else value
 
 
-def _ignored_servers(data: dict[str, Any], positions: Positions) -> Iterator[str]:
-    """Yields a warning for each server whose name begins with `x-`, since such keys are ignored."""
-    for role, servers in _table(data.get("servers")).items():
-        for name, server in _table(servers).items():
-            address = _table(server).get("address", server)
-            if name.startswith(IGNORED) and isinstance(address, str) and ADDRESS.fullmatch(address):
-                where = positions.key(("servers", role, name))
-                yield f"{where}: {name} is ignored, as its name begins with {IGNORED}: rename it if it is a server"
+def _is_note(keys: Keys) -> bool:
+    """Returns whether the key begins with `x-` and would be unknown. Where the user names the keys, it is a name."""
+    if not str(keys[-1]).startswith(NOTE):
+        return False
+    # The schema takes long to build, and few specs have such a key.
+    from colonnade.spec.tables.lookup import find
 
-
-def _table(value: Any) -> dict[str, Any]:
-    return value if isinstance(value, dict) else {}
+    return find(keys) is None
 
 
 def _unusable(value: Any, keys: Keys) -> Iterator[Problem]:
