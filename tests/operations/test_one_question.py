@@ -157,6 +157,8 @@ def test_a_recovery_takes_no_risky_step_that_its_question_has_not_shown(terminal
     steps.connect(recover)
     steps.around(recover, "recorded_run")
     steps.around(recover, "site_lock")
+    steps.note(recover, "try_clear_stale")
+    steps.note(recover, "clear_stale")
     steps.note(recover, "read_state", State((), (), None, 2, 3))
     steps.note(recover, "next_step", lambda *_: left[0] if left else None)
     steps.note(recover.Repair, "carry_out", lambda *_: left.pop(0))

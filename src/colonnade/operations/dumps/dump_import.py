@@ -7,7 +7,7 @@ import re
 import secrets
 import shlex
 from collections import deque
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from colonnade.components.databases.api import LEFT_OUT, READ_DUMP, REFUSED
@@ -19,16 +19,20 @@ from colonnade.model.app import App
 from colonnade.model.progress import Log, silent
 from colonnade.model.scripts import shell_script
 from colonnade.operations.dumps.ask_database import old_database, site_database
+from colonnade.operations.dumps.carry_over import carry_sequences
 from colonnade.operations.dumps.dump_files import unpacked
 from colonnade.operations.dumps.dump_mask import REQUIRE_COMMIT, Mask, run_as_app
 from colonnade.operations.dumps.new_database import UNCHANGED, NewDatabase
 from colonnade.operations.dumps.room import Room
 from colonnade.operations.dumps.sources import AS_SQL, Source, with_variables
+from colonnade.operations.sequences.targets import Former
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.login import unreachable
 
 LOCALE = "SELECT datlocale FROM pg_database WHERE datname = :'app' AND datlocprovider = 'i'"
 SIZE = "SELECT pg_database_size(current_database())"
+# PostgreSQL's warning for an object of an extension or of pg_catalog.
+NOT_REVOKED = re.compile(r'no privileges could be revoked for "(.*)"')
 BY_CODE_POINT = re.compile(r"C|POSIX|C\.utf-?8|PG_UNICODE_FAST|en-US-u-va-posix|", re.IGNORECASE)
 
 
@@ -47,16 +51,21 @@ class Import:
     size: int = 0
     """The bytes of a running database. A file does not say how much its data takes."""
 
-    async def run(self, primary: Remote, room: Room, log: Log) -> None:
+    async def run(self, primary: Remote, room: Room, empty_cache: Callable[[], Awaitable[None]], log: Log) -> None:
         """Load the dump. Raises UserError with what PostgreSQL says, and whether the app has its old data."""
         database = NewDatabase(primary, self.app, self.schemas, self.locale)
         await room.require(self.size)
         async with database.created():
             loaded = await room.watch(_read(primary, self.app, self.source, "load"))
             await room.watch(self._complete(primary, log))
-            await database.swap()
+            async with database.app_shut_out():
+                await carry_sequences(primary, self.app.name, Former.UNRELATED, log)
+                await empty_cache()
+                await database.swap()
         for kind in _lines(loaded, LEFT_OUT):
             log(f"warning: left out of {self.source.name}: {kind}")
+        if names := ", ".join(dict.fromkeys(NOT_REVOKED.findall(loaded.errors.decode(errors="replace")))):
+            log(f"warning: only a superuser can repeat the dump's REVOKE for {names}: colonnade psql --admin")
         await database.finish(log)
 
     async def _complete(self, primary: Remote, log: Log) -> None:
