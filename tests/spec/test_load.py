@@ -116,7 +116,7 @@ def test_x_keys_are_ignored_where_they_would_be_unknown(loads: Loads) -> None:
 
 def test_a_name_may_begin_with_x(loads: Loads) -> None:
     rule = '[access.x-ray]\npath = "/admin"\nallow = ["192.0.2.0/24"]\nx-note = 1\n'
-    site = loads(HEAD + ALL + 'x-1 = "203.0.113.99"\n' + APP + rule).site
+    site = loads(HEAD + ALL.replace("a = ", "x-1 = ") + APP + rule).site
     assert [rule.name for rule in site.edge.access] == ["x-ray"]
     assert "x-1" in site.by_name
 

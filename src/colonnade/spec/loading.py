@@ -18,6 +18,7 @@ from colonnade.model.site import Access, Role, Server, Site
 from colonnade.model.spec_history import Values, values_of
 from colonnade.spec import apps, edge, partners, servers
 from colonnade.spec import virtual_addresses as addresses
+from colonnade.spec.atomic_files import STATE
 from colonnade.spec.checks import (
     caches,
     certificate_accounts,
@@ -156,7 +157,7 @@ def _load_alone(
         site, notes, listed = _site(spec, document, path.parent, needs_code)
     except OSError as error:
         raise UserError(path.name, f"cannot look at {error.filename}: {error.strerror}", "correct that path") from None
-    state = path.parent / ".colonnade" / (environment or PRODUCTION)
+    state = path.parent / STATE / (environment or PRODUCTION)
     require_own_state(state, is_lab=is_lab(path, environment))
     if is_lab(path, environment):
         site = to_lab(site, first.state, first.site) if first else to_lab(site, state)
@@ -164,7 +165,6 @@ def _load_alone(
         # The lab has addresses and networks of its own.
         notes = (*notes, *networks.notes(site), *certificate_accounts.notes(site))
     notes = (*notes, OPEN) if site.operators == EVERYBODY else notes
-    notes = (*(Note("warning", text) for text in document.warnings), *notes)
     secrets_path = _secrets_path(path, environment, state)
     suites = spec.lab.suites
     return Loaded(

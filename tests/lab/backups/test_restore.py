@@ -30,6 +30,8 @@ def test_restores_pass_a_limit_that_was_raised_and_lowered(site: LabSite) -> Non
 
     ask(site, "CREATE SEQUENCE invoices")
     moment = ask(site, "SELECT clock_timestamp()")
+    # A recovery stops at this commit, before the WAL of the sequence.
+    ask(site, "SELECT pg_current_xact_id()")
     ask(site, "SELECT max(nextval('invoices')) FROM generate_series(1, 50)")
     on(site, site.primary("valkey"), f"{ASK} web SET profile-of-50 Ada")
     site.run("restore", "-e", "lab", "--to", moment, "--yes")

@@ -170,6 +170,19 @@ def test_a_bad_first_release_leaves_nothing_running(bench: Bench) -> None:
     assert bench.world.serving(bench.deploy())
 
 
+def test_a_bad_release_takes_nothing_from_a_server_that_an_interrupted_first_deploy_has_served(bench: Bench) -> None:
+    first, steps = bench.world.machines["app1"], 0
+    while not (first.root / "current").exists():
+        steps += 1
+        assert bench.killed_after(steps, bench.deploy)
+    served = (first.root / "current").resolve()
+    bench.write(crash="")
+    with pytest.raises(UserError):
+        bench.deploy()
+    assert (first.root / "current").resolve() == served
+    assert any(state == "active" for state, _ in first.units.values())
+
+
 def test_a_full_disk_is_told_before_anything_is_touched(bench: Bench) -> None:
     good = bench.deploy()
     bench.write(main="z" * 1000)

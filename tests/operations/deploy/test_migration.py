@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import time
 from dataclasses import replace
 from itertools import count
+from types import SimpleNamespace
 
 import pytest
 
@@ -160,6 +162,8 @@ def test_no_second_migration_starts_while_the_first_may_run_on_a_lost_server(ben
         patch.setattr(migration, "ask", lose_connection)
         with pytest.raises(UserError, match="the connection was lost"):
             bench.deploy()
+    # The next operator's clock is a day ahead.
+    monkeypatch.setattr(migration, "time", SimpleNamespace(time=lambda: time.time() + 86400, monotonic=time.monotonic))
     with pytest.raises(UserError, match="cannot be asked whether it still is"):
         bench.deploy()
     assert bench.world.machines["app2"].migrations == 0

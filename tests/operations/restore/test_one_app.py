@@ -113,7 +113,7 @@ def test_one_app_goes_back_and_forth_while_its_numbers_and_other_databases_stay(
     (undo,) = re.findall(r'state before: colonnade restore --to "(.*)" --app web', "\n".join(session.logged))
     asyncio.run(beside.restore_beside(session, datetime.fromisoformat(undo)))
     app, dump = session.site.apps[0], tmp_path / "dump"
-    with pytest.raises(UserError, match="no matching tables"):
+    with pytest.raises(UserError, match="has no table mistyped"):
         asyncio.run(beside.export_beside(session, app, ["invoices", "mistyped"], dump))
     asyncio.run(beside.export_beside(session, app, ["invoices"], dump))
     server.ask(f"{AS_APP}DROP TABLE invoices")
@@ -131,6 +131,8 @@ def test_a_whole_database_goes_back_while_its_numbers_do_not(server, session):
         ALTER DATABASE web SET default_transaction_read_only = on"""
     server.ask(AS_APP + tables)
     moment, writes = datetime.now(UTC), f"{AS_APP}SET default_transaction_read_only = off;\n"
+    # A recovery stops at this commit, before the WAL of the sequence.
+    server.write(1)
     server.ask(f"{writes}INSERT INTO users SELECT FROM generate_series(1, 50); ALTER TABLE dropped DROP id")
     server.archive()
     layout, remote = session.layout(), OnServer(session.site.servers[0], server, sudo=False)

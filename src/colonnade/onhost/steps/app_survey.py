@@ -67,6 +67,7 @@ class Survey(TypedDict):
     migrating: bool
     python: str
     machine: str
+    now: float
 
 
 class LiveApp(TypedDict):
@@ -100,6 +101,7 @@ def survey(app: str, generations: Sequence[Sequence[str]], processes: Sequence[s
         "migrating": is_at_work(migration_unit(app)),
         "python": release_state.PYTHON,
         "machine": release_state.MACHINE,
+        "now": time.time(),
     }
 
 

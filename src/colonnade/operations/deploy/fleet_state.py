@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field
 from functools import partial
 from typing import Any, NamedTuple
 
@@ -28,7 +29,7 @@ class Intent:
     who: str
     since: str
     migrating_on: str = ""
-    """The server that runs the migration, and until when (Unix time) the migration can be at work."""
+    """The server that runs the migration, and until when (Unix time on the servers) the migration can be at work."""
     migrating_until: float = 0
     verb: str = "deploy"
     number: int = 0
@@ -97,6 +98,12 @@ class ServerAppState:
     """Whether a generation is not approved yet. Such a generation ends with its lease."""
     is_held: bool = False
     """Whether the server is behind, and therefore keeps its generation stopped."""
+    clock_offset: float = field(default=0, compare=False)
+
+    @property
+    def now(self) -> float:
+        """Returns the Unix time on the server. The operator's clock may be wrong."""
+        return time.monotonic() + self.clock_offset
 
     def report(self, part: str) -> Report:
         settings = settings_digest(self.live["fingerprints"]) if self.live else ""
@@ -172,6 +179,7 @@ def from_answer(server: Server, answer: Survey) -> ServerAppState:
         answer.get("applied"),
         answer.get("has_candidate", False),
         answer.get("is_held", False),
+        answer["now"] - time.monotonic(),
     )
 
 
@@ -239,11 +247,11 @@ class AppState:
         return late if any(state.live and state.live["workers"] for state in others) else []
 
     def bases(self, base: str) -> dict[str, Generation]:
-        """Returns what each server goes back to: `base`, or what it ran if it has missed that release."""
+        """Returns what each server goes back to: `base`, or what it ran if it has missed `base` or that is empty."""
         late, bases = behind(self.reports(RELEASE)), {}
         for state in self.all:
             has_missed = state.server.name in late or base not in state.releases
-            release = state.current if base and state.current and has_missed else base
+            release = state.current if state.current and has_missed else base
             bases[state.server.name] = state.generation_of(release)
         return bases
 

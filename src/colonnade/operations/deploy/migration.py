@@ -66,7 +66,7 @@ class Migration:
         """Returns the error of an earlier migration on an unreachable server, or None. Raises while it may run."""
         if app_state.migrated_by_unfinished(intent.target):
             return None
-        if (left := intent.migrating_until - time.time()) > 0:
+        if (left := intent.migrating_until - min(state.now for state in app_state.all)) > 0:
             raise UserError(
                 intent.migrating_on,
                 "it was migrating when the last deploy ended, and cannot be asked whether it still is",
@@ -95,7 +95,7 @@ class Migration:
         if app_state.migrated(release):
             await self._forget_earlier_run(release)
         server = app_state.in_order[0].server
-        until = time.time() + app.migrate_limit + AFTER_LIMIT
+        until = max(state.now for state in app_state.all) + app.migrate_limit + AFTER_LIMIT
         updated = replace(intent, migrating_on=server.name, migrating_until=until)
         await self.servers.run_on(self.servers.all, write_intent, updated.document())
         answer = await self._migrate(server, release)

@@ -29,7 +29,6 @@ ENDLESS_KEY = re.compile(r"""(?m)(?:^|[{,])[ \t\[]*+(?:(?:[\w-]++|"[^"\n]*+"|'[^
 class Document:
     data: dict[str, Any] = field(repr=False)
     positions: Positions
-    warnings: tuple[str, ...] = ()
 
     @property
     def digest(self) -> str:
