@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from colonnade.onhost.lib.valkey import ASK
 from tests.lab.backups.queries import ask, keys
 from tests.lab.browser import Browser
-from tests.lab.machines import lost
+from tests.lab.machines import lost, on
 from tests.lab.releases import deploy, edited, live
 from tests.lab.traffic import BEFORE_THE_LEASE_ENDS, traffic
 
@@ -54,12 +55,18 @@ def test_a_lost_primary_is_replaced_and_rejoins_as_a_replica(site):
 def test_a_dropped_table_comes_back_with_every_entry_that_was_acknowledged(site):
     """Some entries are in the new backup, the later ones only in the archive of WAL."""
     listed = site.run("backup", "list", "-e", "lab").stdout
+    ask(site, "CREATE SEQUENCE accounts")
+    cache, valkey = site.primary("valkey"), f"{ASK} {site.session.site.apps[0].name}"
     with traffic(site) as running:
         site.run("backup", "now", "-e", "lab")
         assert site.run("backup", "list", "-e", "lab").stdout.count("\n") > listed.count("\n")
         running.await_writes(30)
         moment = ask(site, ACCIDENT)
+        ask(site, "SELECT max(nextval('accounts')) FROM generate_series(1, 50)")
+        on(site, cache, f"{valkey} SET profile-of-50 Ada && {valkey} LPUSH queue task")
         site.run("restore", "-e", "lab", "--to", moment, "--yes")
         running.await_writes(10)
+    assert ask(site, "SELECT nextval('accounts')") == "51"
+    assert on(site, cache, f"{valkey} EXISTS profile-of-50 && {valkey} LLEN queue").split() == ["0", "1"]
     assert set(running.seen.acknowledged) <= keys(site)
     site.await_verdict()
