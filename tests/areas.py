@@ -364,7 +364,7 @@ AREAS = {
         Cost(13, 7.3),
         _in("lab/disasters", "power_cuts restore"),
         "onhost/programs/patroni/replay operations/opening/unfinished_restore operations/restore/restore.py "
-        "operations/opening/closing_notes operations/restore/closing",
+        "operations/opening/closing_notes operations/restore/closing operations/caches onhost/steps/cached_keys",
     ),
     "programs": Area(Cost(20, 7.2), "lab/programs", "components/databases onhost/programs/databases/apply_roles"),
     "promotion": Area(
@@ -422,7 +422,7 @@ AREAS = {
         Cost(9, 4.2),
         _in("operations/restore", "reset_disk last_copy one_app timescale") + _in("daemons", "replacement"),
         "onhost/programs/pgbackrest onhost/lib/void_backups onhost/steps/kept_data operations/dumps/*exact "
-        "operations/dumps/dump_entries operations/dumps/carry_over",
+        "operations/dumps/dump_entries operations/dumps/carry_over operations/sequences onhost/steps/offline_sql",
     ),
     "rules": Area(
         Cost(6, 2.6),

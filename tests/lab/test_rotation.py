@@ -65,7 +65,7 @@ def test_a_killed_rotation_is_finished_by_a_rerun(trio: LabSite) -> None:
 def test_no_rotation_begins_while_a_server_is_unreachable(trio: LabSite) -> None:
     before = file_of(trio).read_bytes()
     trio.lab("stop", "c")
-    done = trio.run("secrets", "rotate", "all", "-e", "lab", "--yes", check=False)
+    done = trio.run("secrets", "rotate", "all", "--secret-key=keep", "-e", "lab", "--yes", check=False)
     trio.lab("start", "c")
     trio.await_verdict()
     assert done.returncode == 4
@@ -84,7 +84,7 @@ def test_certificates_of_the_old_ca_are_refused_after_a_rotation_under_load(trio
     for server in ("a", "b"):
         on(trio, server, f"rm -rf {OLD_TLS} && cp -a {TLS} {OLD_TLS}")
     old, ports = url(trio), ports_signed_by(trio, TLS)
-    rotate(trio, secret)
+    rotate(trio, secret, *(["--secret-key=replace"] if secret == "all" else []))
     assert ports_signed_by(trio, TLS) == ports
     assert ports_signed_by(trio, OLD_TLS) == set()
     assert old_clients_accepted(trio) == []

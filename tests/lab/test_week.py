@@ -21,7 +21,7 @@ from tests.lab.team import SECRETS, Laptop
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 DJANGO, DOMAIN, SECOND_DOMAIN = "django==5.2.9", "shop.example.com", "store.example.org"
-APPLY, REMOVE = "colonnade apply -e lab --yes", "colonnade operators remove ada -e lab --yes"
+APPLY, REMOVE = "colonnade apply -e lab --yes", "colonnade operators remove ada --secret-key replace -e lab --yes"
 LINE = "colonnade operators line {} --ssh-key .colonnade/lab/id_ed25519.pub"
 VIEWS = """
 import os
@@ -248,8 +248,8 @@ def test_events_tell_it_all(team):
         ("ben", "exec -- sh …", 7),
         ("ben", "db export ../dump", 0),
         ("ada", "exec -- sleep …", None),
-        ("ben", "operators remove ada", 130),
-        *[("ben", "operators remove ada", 0)] * 2,
+        ("ben", "operators remove ada --secret-key replace", 130),
+        *[("ben", "operators remove ada --secret-key replace", 0)] * 2,
         ("ben", "apply --overwrite", 1),
     ]
     keys = {"ada": team.ada.fingerprint(), "ben": ben.fingerprint(), "deploy key of web": ben.fingerprint("../deploy")}

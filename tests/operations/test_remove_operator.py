@@ -24,7 +24,7 @@ from colonnade.operations.session import load_session
 from colonnade.spec import load
 from colonnade.spec.operators import operator_line, without_operator
 from colonnade.spec.secrets import operators, rotation
-from colonnade.spec.secrets.contents import Rotation, Secret
+from colonnade.spec.secrets.contents import KeyChoice, Rotation, Secret
 from colonnade.spec.secrets.store import change, open_contents, set_secret
 from tests.operations.standby.pairs import OVERLAY
 from tests.spec.conftest import ALL, APP, HEAD
@@ -121,12 +121,13 @@ def site(steps, monkeypatch):
         site.has_key.discard(name)
         return {"files": files, "logins": 0, "unknown_logins": 0}
 
-    async def rotate(session, secret, app=None, **_):
+    async def rotate(session, secret, app=None, secret_key=None, **_):
         now = datetime.now(UTC)
         if not open_contents(loaded).rotation:
             step()
             assert not site.has_key and ANNA.secrets_key not in operators.operators(loaded)
-            change(loaded, lambda old: rotation.begin(old, Rotation(secret=secret, began=now), loaded.site, now))
+            begun = Rotation(secret=secret, began=now, secret_key=secret_key)
+            change(loaded, lambda old: rotation.begin(old, begun, loaded.site, now))
         while open_contents(loaded).rotation:
             step()
             change(loaded, lambda old: rotation.next_step(old, now, rotation.SESSIONS))
@@ -138,8 +139,8 @@ def site(steps, monkeypatch):
     steps.note(removing, "read_server_access", {"a": access(BEN.fingerprint, home=["SHA256:stray"])})
     for name in ("require_newest", "apply", "_require_new_certificates"):
         steps.note(removing, name, lambda *_: step())
-    site.remove = lambda name="anna": asyncio.run(
-        removing.remove_operator(load_session(steps.spec, None), name, yes=True)
+    site.remove = lambda name="anna", key=KeyChoice.REPLACE: asyncio.run(
+        removing.remove_operator(load_session(steps.spec, None), name, secret_key=key, yes=True)
     )
     site.root = lambda: open_contents(loaded).root
     return site
@@ -171,8 +172,19 @@ def test_one_answer_covers_the_apply_if_its_plan_was_shown(site, steps, monkeypa
 
     monkeypatch.setattr(removing, "apply", apply)
     operator = Operator(confirm=seen.append, show_plan=lambda preview: seen.append(preview.plan))
-    asyncio.run(removing.remove_operator(load_session(steps.spec, None, operator), "anna"))
+    asyncio.run(removing.remove_operator(load_session(steps.spec, None, operator), "anna", secret_key=KeyChoice.KEEP))
     assert seen == [plan, "Remove anna?", f"apply asks: {bool(failures)}"]
+
+
+def test_the_operator_says_what_happens_to_the_apps_keys_and_a_repeat_remembers_it(site):
+    with pytest.raises(UserError, match="--secret-key keep"):
+        site.remove(key=None)
+    assert site.has_key
+    key, site.stop_at = site.root().vault().password("app/web/secret_key"), 2
+    with pytest.raises(InterruptedError):
+        site.remove(key=KeyChoice.KEEP)
+    assert "secrets rotate key web" in "\n".join(site.remove(key=None))
+    assert (site.root().site_rotations, site.root().vault().password("app/web/secret_key")) == (1, key)
 
 
 def test_a_rotation_whose_secrets_the_leaver_knows_does_not_count(site):
@@ -248,7 +260,9 @@ def pair(site, steps, monkeypatch):
 
 @pytest.mark.parametrize("environment", [None, "standby"])
 def test_a_key_is_revoked_on_both_sites_before_the_serving_site_rotates(pair, steps, environment):
-    left = asyncio.run(removing.remove_operator(load_session(steps.spec, environment), "anna", yes=True))
+    left = asyncio.run(
+        removing.remove_operator(load_session(steps.spec, environment), "anna", secret_key=KeyChoice.KEEP, yes=True)
+    )
     assert (pair.has_key, pair.rotated, steps.events.count("apply")) == (set(), [None], 2)
     assert not any("Run this command" in step for step in left)
 

@@ -11,6 +11,7 @@ from colonnade.model.revision import objection, revision_text
 from colonnade.model.vault import Vault
 from colonnade.spec.secrets import rotation as steps
 from colonnade.spec.secrets.contents import Contents, Root, Rotation, Secret
+from colonnade.spec.secrets.former_keys import with_changes
 from tests.sites import VAULT, example
 
 NOW = datetime(2026, 11, 22, 12, tzinfo=UTC)
@@ -95,7 +96,27 @@ def test_after_all_nothing_generated_is_as_before() -> None:
     assert before.ca_key != after.ca_key
     for purpose in PURPOSES:
         assert not set(before.passwords(purpose)) & set(after.passwords(purpose))
-    assert after.values == before.values
+    former = before.secret_keys(APP)
+    assert [after.value(f"FORMER_SECRET_KEY_OF_{APP.upper()}_{number}") for number in (2, 1)] == former
+    assert set(before.values) < set(after.values)
+
+
+def test_a_kept_key_outlasts_all_rotations_but_its_own() -> None:
+    contents = BEFORE
+    for _ in range(2):
+        contents = steps.begin(contents, Rotation(secret=Secret.ALL, began=NOW, secret_key="keep"), SITE, NOW)
+        while contents.rotation:
+            assert contents.vault(NOW).secret_keys(APP) == VAULT.secret_keys(APP)
+            contents = Contents.model_validate_json(steps.next_step(contents, NOW, steps.SESSIONS).model_dump_json())
+    assert contents.root.site_key != ROOT.site_key and contents.values == BEFORE.values
+    after = rotated(Secret.KEY, contents, keep=timedelta())[-1].vault(NOW)
+    assert not set(after.secret_keys(APP)) & set(VAULT.secret_keys(APP))
+    assert [after.value(f"FORMER_SECRET_KEY_OF_{APP.upper()}_1")] == VAULT.secret_keys(APP)
+
+
+def test_a_key_that_an_operator_replaces_is_kept() -> None:
+    values = with_changes({"SECRET_KEY": "a", "API_KEY": "a"}, {"SECRET_KEY": "b", "API_KEY": "b"})
+    assert values == {"SECRET_KEY": "b", "API_KEY": "b", "FORMER_SECRET_KEY_1": "a"}
 
 
 @each_secret

@@ -62,6 +62,7 @@ def test_a_rotation_and_a_removal_survive_and_exposed_values_are_named(ada):
     rotate_all(ada)
     set_secret(bob, "PAY", "of bob")
     assert merge_file(bob, ada.secrets_path) == [
+        "FORMER_SECRET_KEY_OF_WEB_1: added",
         "generated-secrets: changed",
         "operator anna: removed",
         "warning: PAY was set in a copy that anna can open: replace the value",

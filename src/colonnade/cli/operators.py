@@ -12,6 +12,7 @@ import typer
 from colonnade.cli.common.completion import operator_names
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
+from colonnade.cli.common.secret_key_option import SecretKeyOption
 from colonnade.errors import Exit, UserError
 from colonnade.model.operator_keys import OperatorKeys
 from colonnade.spec.operators import operator_line
@@ -44,6 +45,7 @@ def remove(
     name: Annotated[str, typer.Argument(autocompletion=operator_names, help="The name in [operators].")],
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
+    secret_key: SecretKeyOption = None,
     yes: YesOption = False,
 ) -> None:
     """Remove an operator's keys and logins, and replace all generated secrets. Lists what to change by hand."""
@@ -51,8 +53,8 @@ def remove(
     from colonnade.cli.common.session import open_session
     from colonnade.operations.remove_operator import remove_operator
 
-    steps = asyncio.run(remove_operator(open_session(file, environment), name, yes=yes))
-    print(f"{name} is removed, and all generated secrets are new. Left to do by hand:")
+    steps = asyncio.run(remove_operator(open_session(file, environment), name, secret_key=secret_key, yes=yes))
+    print(f"{name} is removed, and the generated secrets are new. Left to do by hand:")
     print(with_given_options("\n".join(f"- {step}" for step in steps)))
 
 

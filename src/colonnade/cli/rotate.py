@@ -9,6 +9,7 @@ import typer
 
 from colonnade.cli.common.completion import app_names
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
+from colonnade.cli.common.secret_key_option import SecretKeyOption
 from colonnade.spec.secrets.contents import Secret
 
 KindArgument = Annotated[Secret, typer.Argument(metavar="KIND", help="What to replace, see above.", show_choices=False)]
@@ -31,6 +32,7 @@ def rotate(
     app: AppArgument = None,
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
+    secret_key: SecretKeyOption = None,
     now: NowOption = False,
     yes: YesOption = False,
 ) -> None:
@@ -42,7 +44,7 @@ def rotate(
     cache     an app's cache password
     key       an app's SECRET_KEY; the former one is in SECRET_KEY_FALLBACKS for two weeks
     ca        the site's CA and all its certificates
-    all       everything that colonnade generated
+    all       everything that colonnade generated; needs --secret-key
 
     No operator loses access by this command. To lock a person or a computer out, use `operators remove`.
     """
@@ -51,5 +53,6 @@ def rotate(
     from colonnade.operations.rotate import rotate as operation
     from colonnade.operations.rotate.texts import DONE, name
 
-    rotation = asyncio.run(operation.rotate(open_session(file, environment), kind, app, now=now, yes=yes))
+    session = open_session(file, environment)
+    rotation = asyncio.run(operation.rotate(session, kind, app, secret_key=secret_key, now=now, yes=yes))
     print(DONE.format(name(rotation)))

@@ -44,6 +44,8 @@ class Vault:
     """How often all secrets were rotated together."""
     secret_key_length: int = field(default=32, kw_only=True)
     """Of the SECRET_KEY of each app whose spec names no length."""
+    kept: tuple[tuple[str, str], ...] = field(default=(), repr=False, kw_only=True)
+    """Passwords by purpose that an earlier site key has given."""
     former: tuple[tuple[str, str], ...] = field(default=(), repr=False)
     """Passwords by purpose that are accepted for some time after their rotation."""
     revision: int = 0
@@ -74,6 +76,8 @@ class Vault:
 
     def password(self, purpose: str) -> str:
         """Derives a password of 192 bits that is safe in URLs and in every configuration language used here."""
+        if kept := dict(self.kept).get(purpose):
+            return kept
         number = dict(self.rotations).get(purpose, 0)
         # No purpose has a # of its own.
         rotated = f"{purpose}#{number}" if number else purpose
@@ -86,6 +90,11 @@ class Vault:
         others = self.also.passwords(purpose) if self.also else ()
         former = (password for name, password in self.former if name == purpose)
         return tuple(dict.fromkeys((self.password(purpose), *others, *former)))
+
+    def secret_keys(self, app: str, length: int | None = None) -> list[str]:
+        """Returns the app's SECRET_KEY, and then its fallbacks. A long key follows from the short key."""
+        keys, is_long = self.passwords(f"app/{app}/secret_key"), (length or self.secret_key_length) == 64
+        return [hashlib.sha256(key.encode()).hexdigest() if is_long else key for key in keys]
 
     def login(self, user: str, purpose: str) -> Login:
         """Returns a user name and its password.

@@ -28,7 +28,7 @@ from colonnade.operations.opening.secrets_revision import require_newest
 from colonnade.operations.operator import Preview
 from colonnade.operations.operator_access import lockout_error, read_server_access, unknown_key_error
 from colonnade.operations.rotate.rotate import rotate
-from colonnade.operations.rotate.texts import effect
+from colonnade.operations.rotate.texts import effect, require_key_choice
 from colonnade.operations.serving_site import partner_session
 from colonnade.operations.session import Session, load_session
 from colonnade.operations.site_state import read_site_state, review_data
@@ -40,9 +40,11 @@ from colonnade.spec.checks.problems import nearest
 from colonnade.spec.environments import LAB, known_environments
 from colonnade.spec.operators import operators_in, without_operator
 from colonnade.spec.secrets import departures
-from colonnade.spec.secrets.contents import Rotation, Secret
+from colonnade.spec.secrets.contents import KeyChoice, Rotation, Secret
+from colonnade.spec.secrets.former_keys import has_generated_key, is_renewable
 from colonnade.spec.secrets.operator_key import public_key
 from colonnade.spec.secrets.operators import former_operators
+from colonnade.spec.secrets.rotation import password_purpose
 from colonnade.spec.secrets.store import change, open_contents
 from colonnade.spec.toml.document import read_text
 
@@ -50,7 +52,9 @@ Sites = Sequence[tuple[Session, Fleet]]
 """The site at which the command is aimed, and then its partner if it has one."""
 
 
-async def remove_operator(session: Session, name: str, *, yes: bool = False) -> list[str]:
+async def remove_operator(
+    session: Session, name: str, *, secret_key: KeyChoice | None = None, yes: bool = False
+) -> list[str]:
     """Remove the operator, and return what the team must still change by hand."""
     site = session.site
     async with _open_sites(session) as sites:
@@ -60,7 +64,9 @@ async def remove_operator(session: Session, name: str, *, yes: bool = False) -> 
         leaver = find_leaver(session.loaded, name, await read_history(site, fleet))
         for site_session, servers in sites:
             await _require_other_operator(site_session.site, servers, leaver)
-        agrees_to_apply = yes or await _confirm(sites, leaver)
+        earlier = departures.key_choice(open_contents(session.loaded), leaver)
+        choice = require_key_choice(site, secret_key or earlier, f"colonnade operators remove {name}")
+        agrees_to_apply = yes or await _confirm(sites, leaver, choice)
         # First, and without the site's lock: an open login of the leaver may hold the lock.
         had_access, failures = await _revoke(sites, leaver)
         await require_newest(site, session.vault, fleet)
@@ -68,13 +74,13 @@ async def remove_operator(session: Session, name: str, *, yes: bool = False) -> 
         sessions = [site_session for site_session, _ in sites]
         if site.partner and await serving_partner(fleet):
             sessions.reverse()
-    change(session.loaded, lambda old: departures.begin(old, leaver, had_access=had_access))
+    change(session.loaded, lambda old: departures.begin(old, leaver, had_access=had_access, secret_key=choice))
     try:
         # Also if a server is down: the apply that replaces the server must not bring the key back.
         for site_session in sessions:
             _edit_spec(site_session, leaver)
         _require_all_revoked(leaver, failures)
-        await _replace_secrets(sessions, leaver, agrees_to_apply)
+        await _replace_secrets(sessions, leaver, choice, agrees_to_apply)
         other_keys = await _look_again(_reloaded(session), leaver)
     except UserError as error:
         # An apply or a rotation alone would not finish the removal.
@@ -132,12 +138,12 @@ async def _require_other_operator(site: Site, fleet: Fleet, leaver: OperatorKeys
         raise UserError(leaver.name, problem, "ask another operator to run this command")
 
 
-async def _confirm(sites: Sites, leaver: OperatorKeys) -> bool:
+async def _confirm(sites: Sites, leaver: OperatorKeys, secret_key: KeyChoice) -> bool:
     """Ask once for all steps. Returns False if a plan could not be shown, which the answer then does not cover."""
     has_shown_plans = [await _show_pending_changes(site_session) for site_session, _ in sites]
     session, _ = sites[0]
     session.log(f"This removes the keys of {leaver.name}, ends their logins, and applies the spec without them.")
-    rotation = Rotation(secret=Secret.ALL, began=datetime.now(UTC))
+    rotation = Rotation(secret=Secret.ALL, began=datetime.now(UTC), secret_key=secret_key)
     session.log(effect(session.site, rotation, session.vault, session.ca_path, now=True))
     await session.operator.ask(f"Remove {leaver.name}?")
     return all(has_shown_plans)
@@ -205,7 +211,7 @@ def _reloaded(session: Session) -> Session:
     return load_session(session.loaded.path, session.loaded.environment, session.operator)
 
 
-async def _replace_secrets(sessions: Sequence[Session], leaver: OperatorKeys, yes: bool) -> None:
+async def _replace_secrets(sessions: Sequence[Session], leaver: OperatorKeys, secret_key: KeyChoice, yes: bool) -> None:
     """Apply the spec to each site, and rotate the secrets through the first, which serves."""
     for session in sessions:
         await apply(_reloaded(session), yes=yes)
@@ -214,7 +220,7 @@ async def _replace_secrets(sessions: Sequence[Session], leaver: OperatorKeys, ye
     if begun := open_contents(session.loaded).rotation:
         await rotate(_reloaded(session), begun.secret, begun.app, now=True, yes=True)
     if departures.knows_secrets(open_contents(session.loaded), leaver):
-        await rotate(_reloaded(session), Secret.ALL, now=True, yes=True)
+        await rotate(_reloaded(session), Secret.ALL, secret_key=secret_key, now=True, yes=True)
 
 
 async def _look_again(session: Session, leaver: OperatorKeys) -> dict[str, str]:
@@ -256,8 +262,12 @@ def manual_steps(session: Session, leaver: OperatorKeys, other_keys: dict[str, s
     """Yield what the operator has known or could have changed, and what colonnade cannot replace."""
     site, loaded = session.site, session.loaded
     yield f"Commit {loaded.path.name} and {loaded.secrets_path.name}. Older copies are refused from now on."
-    if names := [name for name, _ in session.vault.values if name != PASSPHRASE]:
+    if names := [name for name, _ in session.vault.values if is_renewable(name)]:
         yield f"Get new values, set each with `colonnade secrets set NAME`, and apply: {', '.join(names)}"
+    for app in filter(has_generated_key, site.apps):
+        if password_purpose(Secret.KEY, app.name) in dict(session.vault.kept):
+            command = f"colonnade secrets rotate key {app.spec_name}"
+            yield f"{leaver.name} can forge sessions of {app.spec_name}. Encrypt its data anew, with: {command}"
     if site.option(BackupOptions).bucket:
         yield f"Delete the bucket's former access key: {PASSPHRASE} stays, and opens the backups. Print a new sheet."
     if apps := [app.spec_name for app in site.apps if app.deploy_keys]:

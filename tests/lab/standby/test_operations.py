@@ -44,7 +44,9 @@ def test_an_operator_loses_both_sites_before_the_rotation(pair):
         pair.run(environment, "apply", "--yes")
     has_key = f"grep -rlF {public} /etc/colonnade/operators /root/.ssh || true"
     assert on(pair.lab, "a", has_key) and on(pair.lab, "s1", has_key)
-    before, rotates, _ = pair.run(PRODUCTION, "operators", "remove", "anna", "--yes").partition("1/3 ")
+    before, rotates, _ = pair.run(PRODUCTION, "operators", "remove", "anna", "--secret-key=replace", "--yes").partition(
+        "1/3 "
+    )
     assert rotates and "a: removed the SSH key of anna" in before and "s1: removed the SSH key of anna" in before
     assert not on(pair.lab, "a", has_key) and not on(pair.lab, "s1", has_key)
     pair.run(STANDBY, "plan", "--exit-code")

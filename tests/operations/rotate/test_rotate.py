@@ -117,7 +117,10 @@ def test_the_ca_belongs_to_no_app(servers: Servers, spec: Path, secret: str) -> 
     with pytest.raises(UserError, match=r"web: .* cannot be replaced for one app") as caught:
         rotate(spec, secret, "web")
     assert caught.value.hint == f"leave the app out: colonnade secrets rotate {secret}"
-    rotate(spec, secret)
+    if secret == "all":
+        with pytest.raises(UserError, match="what happens to the SECRET_KEY of web"):
+            rotate(spec, secret)
+    rotate(spec, secret, *(["--secret-key", "keep"] if secret == "all" else []))
     accept, use, revoke = (vault.ca_certs for vault in servers.applied)
     assert accept != revoke != use
     assert accept.endswith(revoke)

@@ -17,7 +17,7 @@ from colonnade.model.site import Role, Site
 from colonnade.onhost.steps.processes_with_passwords import find_units_with
 from colonnade.operations.apply import apply_under_lock, preview_apply
 from colonnade.operations.opening.opening import open_operation
-from colonnade.operations.rotate.texts import command, effect, name, step
+from colonnade.operations.rotate.texts import command, effect, name, require_key_choice, step
 from colonnade.operations.selection import selected_app
 from colonnade.operations.serving_site import partner_session
 from colonnade.operations.session import Session
@@ -26,7 +26,8 @@ from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet, open_fleet
 from colonnade.remote.waiting import Wait, waiting_for
-from colonnade.spec.secrets.contents import Contents, Rotation, Secret
+from colonnade.spec.secrets.contents import Contents, KeyChoice, Rotation, Secret
+from colonnade.spec.secrets.former_keys import has_generated_key
 from colonnade.spec.secrets.rotation import SESSIONS, begin, next_step, password_purpose
 from colonnade.spec.secrets.store import change, open_contents
 
@@ -35,13 +36,19 @@ POLL_SECONDS = 5.0
 
 
 async def rotate(
-    session: Session, secret: Secret, app: str | None = None, *, now: bool = False, yes: bool = False
+    session: Session,
+    secret: Secret,
+    app: str | None = None,
+    *,
+    secret_key: KeyChoice | None = None,
+    now: bool = False,
+    yes: bool = False,
 ) -> Rotation:
     """Carry out all steps of a rotation that are left.
 
     Raises UserError on any failure; then both the old and the new secrets are valid.
     """
-    rotation = _require_rotation(session, Rotation(secret=secret, app=app, began=datetime.now(UTC)))
+    rotation = _require_rotation(session, Rotation(secret=secret, app=app, began=datetime.now(UTC)), secret_key)
     standby = await _review(session)
     if not yes:
         session.log(effect(session.site, rotation, session.vault, session.ca_path, now))
@@ -85,7 +92,7 @@ async def _review(session: Session) -> Session | None:
     return standby
 
 
-def _require_rotation(session: Session, rotation: Rotation) -> Rotation:
+def _require_rotation(session: Session, rotation: Rotation, secret_key: KeyChoice | None) -> Rotation:
     """Return the rotation to carry out, or the interrupted rotation if it is the same.
 
     Raises UserError if it cannot begin.
@@ -100,6 +107,11 @@ def _require_rotation(session: Session, rotation: Rotation) -> Rotation:
     if begun:
         problem = f"the rotation of {name(begun)} that began on {begun.began:%Y-%m-%d} is not finished"
         raise UserError(session.site.name, problem, f"{command(begun)} finishes it")
+    if rotation.secret is Secret.ALL:
+        choice = require_key_choice(session.site, secret_key, command(rotation))
+        return rotation.model_copy(update={"secret_key": choice})
+    if secret_key:
+        raise UserError("--secret-key", "counts only with `all`", command(rotation), exit_code=Exit.USAGE)
     return rotation if rotation.secret not in OF_APPS else _of_app(session.site, rotation)
 
 
@@ -109,7 +121,7 @@ def _of_app(site: Site, rotation: Rotation) -> Rotation:
         commands = " or ".join(command(rotation.model_copy(update={"app": app.name})) for app in site.apps)
         raise UserError(site.name, "the site has several apps", commands, exit_code=Exit.USAGE)
     app = selected_app(site, rotation.app)
-    if rotation.secret is Secret.KEY and "SECRET_KEY" in (*dict(app.env), *app.secrets):
+    if rotation.secret is Secret.KEY and not has_generated_key(app):
         problem = "has a SECRET_KEY of its own, which colonnade did not generate"
         raise UserError(app.name, problem, "colonnade secrets set SECRET_KEY, then colonnade apply")
     return rotation.model_copy(update={"app": app.name})

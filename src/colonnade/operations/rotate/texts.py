@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from colonnade.components.pgbackrest.api import PASSPHRASE
 from colonnade.components.public_certificates.api import CertificateOptions
+from colonnade.errors import Exit, UserError
 from colonnade.model.custom_domains import apps_with_custom_domains
 from colonnade.model.site import Site
 from colonnade.model.vault import Vault
-from colonnade.spec.secrets.contents import Rotation, Secret
+from colonnade.spec.secrets.contents import KeyChoice, Rotation, Secret
+from colonnade.spec.secrets.former_keys import has_generated_key, is_renewable
 
 NAMES = {
     Secret.DATABASE: "the database password of {}",
@@ -38,6 +39,8 @@ FALLBACKS = (
     "visitors out."
 )
 LOGGED_OUT = "The former key is revoked immediately: visitors of {} are logged out."
+STORED = "Data that is encrypted with the former key needs that key: `colonnade secrets list` shows it as FORMER_…."
+KEPT = "The SECRET_KEY of {} stays. Whoever knows that key can forge sessions."
 CERTIFICATES = (
     "Every daemon gets new certificates. Those that read them only when they start restart, server by server."
 )
@@ -45,6 +48,20 @@ TRUST = "Browsers and programs that trust the old CA alone fail from step 2 on. 
 ACME_ACCOUNT = "The site gets a new account at its CA. If the CA's `eab` is for one use, as Google's is, set a new one."
 CUSTOM_DOMAINS = "Custom domains get new keys afterwards, 80 names in an hour. Add no load balancer meanwhile."
 VALUES = "Only you can renew these, where they come from, and then with `colonnade secrets set`: {}"
+
+
+def require_key_choice(site: Site, choice: KeyChoice | None, command: str) -> KeyChoice:
+    """Returns the choice. Raises UserError if it is missing: only the operator knows what the apps do with the key."""
+    apps = " and ".join(app.spec_name for app in site.apps if has_generated_key(app))
+    if choice or not apps:
+        return choice or KeyChoice.REPLACE
+    problem = f"say what happens to the SECRET_KEY of {apps}; nothing was changed"
+    detail = (
+        "replace: nobody can forge sessions with the former key, but an app cannot read what it has encrypted with it\n"
+        "keep: for an app that encrypts stored data with the key, until you have encrypted that data anew"
+    )
+    hint = f"{command} --secret-key replace, or --secret-key keep"
+    raise UserError("--secret-key", problem, hint, detail=detail, exit_code=Exit.USAGE)
 
 
 def name(rotation: Rotation) -> str:
@@ -72,16 +89,17 @@ def effect(site: Site, rotation: Rotation, vault: Vault, ca_path: Path, now: boo
     if rotation.secret in (Secret.CA, Secret.ALL):
         lines += [CERTIFICATES, TRUST.format(ca_path)]
     if rotation.secret is Secret.KEY:
-        lines.append(LOGGED_OUT.format(apps) if now else FALLBACKS)
+        lines += [LOGGED_OUT.format(apps) if now else FALLBACKS, STORED]
     elif rotation.secret is not Secret.CA:
         lines.append(LEAKED if now else ONCE)
     if rotation.secret is Secret.ALL:
-        lines.append(LOGGED_OUT.format(apps))
+        if keyed := " and ".join(app.name for app in site.apps if has_generated_key(app)):
+            is_kept = rotation.secret_key is KeyChoice.KEEP
+            lines += [KEPT.format(keyed)] if is_kept else [LOGGED_OUT.format(keyed), STORED]
         if site.option(CertificateOptions).eab:
             lines.append(ACME_ACCOUNT)
         if apps_with_custom_domains(site) and site.option(CertificateOptions).directory:
             lines.append(CUSTOM_DOMAINS)
-        # The passphrase opens the backups, and stays.
-        if names := ", ".join(key for key, _ in vault.values if key != PASSPHRASE):
+        if names := ", ".join(key for key, _ in vault.values if is_renewable(key)):
             lines.append(VALUES.format(names))
     return "\n".join(lines)

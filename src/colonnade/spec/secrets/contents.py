@@ -42,6 +42,8 @@ class Root(Part):
     """How often the password of a purpose was rotated alone."""
     site_rotations: int = 0
     """How often all secrets were rotated together."""
+    kept: dict[str, str] = Field(default={}, repr=False)
+    """Passwords by purpose that have outlasted the site key from which they were derived."""
     secret_key_length: Literal[32, 64] = 32
     """Set when the file is created, since another length is another SECRET_KEY."""
 
@@ -52,6 +54,7 @@ class Root(Part):
             vault,
             rotations=tuple(sorted(self.rotations.items())),
             site_rotations=self.site_rotations,
+            kept=tuple(sorted(self.kept.items())),
             secret_key_length=self.secret_key_length,
         )
 
@@ -74,12 +77,20 @@ class Secret(StrEnum):
     ALL = "all"
 
 
+class KeyChoice(StrEnum):
+    """What a rotation of all secrets does with the apps' SECRET_KEYs."""
+
+    KEEP = "keep"
+    REPLACE = "replace"
+
+
 class Rotation(Part):
     """A rotation whose last step is not known to have reached every server."""
 
     secret: Secret
     app: str | None = None
     began: datetime
+    secret_key: KeyChoice = KeyChoice.REPLACE
     step: Literal["accept", "use", "revoke"] = "accept"
     """accept: daemons accept the new secrets too. use: clients use them. revoke: the old ones end."""
 
@@ -93,6 +104,8 @@ class Departure(Part):
     knows: int
     """`site_rotations` of the last generated secrets that the operator could read."""
     finished: bool = False
+    secret_key: KeyChoice | None = None
+    """The choice with which the removal has begun."""
 
     @property
     def keys(self) -> OperatorKeys:

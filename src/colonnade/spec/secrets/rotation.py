@@ -6,10 +6,11 @@ changed secrets. Whatever interrupts it, both the old and the new secrets are va
 
 from __future__ import annotations
 
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 
 from colonnade.model.site import Site
-from colonnade.spec.secrets.contents import Contents, Former, Root, Rotation, Secret
+from colonnade.spec.secrets.contents import Contents, Former, KeyChoice, Root, Rotation, Secret
+from colonnade.spec.secrets.former_keys import has_generated_key, with_former
 
 SESSIONS = timedelta(days=14)
 """How long the former SECRET_KEY is accepted: Django's sessions, and most others, live at most two weeks."""
@@ -26,7 +27,20 @@ def password_purpose(secret: Secret, app: str) -> str:
 
 def begin(contents: Contents, rotation: Rotation, site: Site, now: datetime) -> Contents:
     """Begins a rotation: daemons also accept the new secrets."""
-    return _next(contents, also=_renewed(contents.root, rotation, site, now), rotation=rotation)
+    renewed = _renewed(contents.root, rotation, site, now)
+    return _next(contents, also=renewed, rotation=rotation, values=_with_ending_keys(contents, rotation, site))
+
+
+def _with_ending_keys(contents: Contents, rotation: Rotation, site: Site) -> dict[str, str]:
+    """Returns the values, with each SECRET_KEY that an app has had and that this rotation may end."""
+    # With the fallbacks whose time is over.
+    vault, values = contents.vault(datetime.min.replace(tzinfo=UTC)), contents.values
+    for app in filter(has_generated_key, site.apps):
+        if rotation.secret is Secret.ALL or (rotation.secret, rotation.app) == (Secret.KEY, app.name):
+            present, *fallbacks = vault.secret_keys(app.name, app.secret_key_length)
+            keys = fallbacks if rotation.secret_key is KeyChoice.KEEP else [present, *fallbacks]
+            values = with_former(values, f"SECRET_KEY_OF_{app.name.upper().replace('-', '_')}", reversed(keys))
+    return values
 
 
 def next_step(contents: Contents, now: datetime, keep: timedelta) -> Contents:
@@ -61,11 +75,16 @@ def _renewed(root: Root, rotation: Rotation, site: Site, now: datetime) -> Root:
     if rotation.secret is Secret.ALL:
         # Higher than the number of any login until now: the next login of each user must be another one.
         number = root.site_rotations + max(root.rotations.values(), default=0) + 1
-        new = {"site_key": create_site_key(), "rotations": {}, "site_rotations": number}
+        apps = site.apps if rotation.secret_key is KeyChoice.KEEP else ()
+        purposes = (password_purpose(Secret.KEY, app.name) for app in apps)
+        kept = {purpose: root.vault().password(purpose) for purpose in purposes}
+        new = {"site_key": create_site_key(), "rotations": {}, "site_rotations": number, "kept": kept}
         return root.model_copy(update=new)
     if rotation.app is not None:
         name = password_purpose(rotation.secret, rotation.app)
-        return root.model_copy(update={"rotations": {**root.rotations, name: root.rotations.get(name, 0) + 1}})
+        rotations = {**root.rotations, name: root.rotations.get(name, 0) + 1}
+        kept = {purpose: password for purpose, password in root.kept.items() if purpose != name}
+        return root.model_copy(update={"rotations": rotations, "kept": kept})
     return root
 
 

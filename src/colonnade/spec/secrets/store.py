@@ -17,6 +17,7 @@ from colonnade.spec.checks.problems import Problem, fail_on, nearest
 from colonnade.spec.developers import explain_closed_secrets
 from colonnade.spec.loading import Loaded
 from colonnade.spec.secrets.contents import Contents, Root
+from colonnade.spec.secrets.former_keys import with_changes
 from colonnade.spec.secrets.history import caught_up, newer, recorded
 from colonnade.spec.tables.model import sections
 from colonnade.spec.tables.values import RULES
@@ -167,7 +168,7 @@ def set_secrets(loaded: Loaded, values: Mapping[str, str]) -> set[str]:
     present = open_contents(loaded).values
     changed = {name: value for name, value in values.items() if present.get(name) != value}
     if changed:
-        change(loaded, lambda old: newer(old.model_copy(update={"values": {**old.values, **changed}})))
+        change(loaded, lambda old: newer(old.model_copy(update={"values": with_changes(old.values, changed)})))
     return set(changed)
 
 
@@ -190,7 +191,7 @@ def _require_same_passphrase(loaded: Loaded, values: Mapping[str, str]) -> None:
 
 
 def _with_value(contents: Contents, name: str, value: str) -> Contents:
-    return contents.model_copy(update={"values": {**contents.values, name: value}})
+    return contents.model_copy(update={"values": with_changes(contents.values, {name: value})})
 
 
 def unset_secret(loaded: Loaded, name: str) -> None:

@@ -232,7 +232,8 @@ class Rotate(Step):
 
     def script(self, site):
         app = f" {site.apps[self.app].spec_name}" if self.app else ""
-        return Script(f"colonnade secrets rotate {self.kind}{app} -e lab --yes")
+        choice = " --secret-key replace" if self.kind == "all" else ""
+        return Script(f"colonnade secrets rotate {self.kind}{app}{choice} -e lab --yes")
 
     def change(self, site):
         for app in site.apps.values():

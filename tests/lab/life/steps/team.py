@@ -72,7 +72,8 @@ class RemoveColleague(ColleagueStep):
 
     def script(self, site):
         locked_out = f"{COLLEAGUE} refused 'login as root was refused' {AS_COLLEAGUE} colonnade events -e lab"
-        return Script("colonnade operators remove colleague -e lab --yes", [f"{COLLEAGUE} pull"], [locked_out])
+        command = "colonnade operators remove colleague --secret-key replace -e lab --yes"
+        return Script(command, [f"{COLLEAGUE} pull"], [locked_out])
 
     def change(self, site):
         site.has_colleague = False
