@@ -26,7 +26,7 @@ from colonnade.model.vault import Vault
 
 SHARED_CA = Note(
     "warning",
-    "each certificate of the site opens every daemon, as in earlier versions; a site set up anew has several CAs",
+    "each certificate of the site opens every daemon; a site set up anew has several CAs",
 )
 OWN_BACKUPS = Note(
     "info",

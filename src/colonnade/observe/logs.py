@@ -16,7 +16,7 @@ from colonnade.model.site import Role, Server, Site
 from colonnade.onhost.lib.journal import journal_words
 from colonnade.onhost.lib.unit_names import AppUnit
 
-# Until its next apply, a site of an older colonnade has these lines in the journal.
+# A server that no apply has reached yet has no reader.
 IF_INSTALLED = '[ ! -x "$0" ] || exec "$0" "$@"'
 
 

@@ -27,7 +27,7 @@ class Refusal:
 
     requests: int
     page: str = ""
-    """Empty where a web server of 0.6.0 has logged no reason."""
+    """Empty where the log's line has no reason."""
     count: int = 0
     """The page's requests that one web server had in the workers."""
     limit: int = 0

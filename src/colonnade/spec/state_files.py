@@ -8,14 +8,14 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.model.document_versions import read_document
-from colonnade.onhost.lib.document_versions import stamp, version_of
+from colonnade.onhost.lib.document_versions import stamp
 from colonnade.spec.atomic_files import make_parents, replace
+from colonnade.upgrade.documents import upgraded_state_file
 
 
 def load_by_server(file: Path) -> dict[str, Any]:
     """Loads the values by server. Returns none if the file is missing or damaged."""
-    document = _document(file)
-    return document if version_of(document) == 1 else dict(read_document("", file.name, document)["servers"])
+    return dict(read_document("", file.name, upgraded_state_file(_document(file)))["servers"])
 
 
 def save_by_server(file: Path, values: Mapping[str, Any]) -> None:

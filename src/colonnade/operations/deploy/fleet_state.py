@@ -40,7 +40,7 @@ class Intent:
 
 
 class Generation(NamedTuple):
-    """A release with the name of its settings. A server that an older colonnade has applied names no settings."""
+    """A release with the name of its settings."""
 
     release: str
     settings: str = ""

@@ -83,7 +83,6 @@ class Import:
 
 async def plan_import(primary: Remote, app: App, source: Source) -> Import:
     """Reads the beginning of the dump. UserError if the app lacks an extension for it."""
-    await primary.require(f"test -x {READ_DUMP}", "was set up by an older colonnade", hint="colonnade apply")
     head = json.loads((await _read(primary, app, source, "head")).output)
     if TIMESCALE in head["extensions"]:
         problem = f"has {TIMESCALE}, whose dumps only a superuser can load; nothing was changed"

@@ -1,7 +1,7 @@
 """Refuses to change a site that is ahead of the operator.
 
-A secrets file that lacks an applied change would bring former values and revoked passwords back. An older colonnade
-does not know what a newer one did.
+A secrets file that lacks an applied change would bring former values and revoked passwords back.
+This version does not know what a newer version did.
 """
 
 from __future__ import annotations

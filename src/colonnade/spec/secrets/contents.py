@@ -1,4 +1,4 @@
-"""What a secrets file holds once it is open, in its two forms."""
+"""What a secrets file holds once it is open."""
 
 from __future__ import annotations
 
@@ -160,20 +160,3 @@ class Contents(Part):
         former = tuple((secret.purpose, secret.password) for secret in self.former if now < secret.until)
         ancestors = tuple(Ancestor(change.first, change.revision, change.fingerprint) for change in self.history)
         return replace(self.root.vault(values), also=also, former=former, revision=self.revision, ancestors=ancestors)
-
-
-class FormOne(BaseModel):
-    """The file as colonnade wrote it before secrets could be rotated; one operator could open it."""
-
-    model_config = ConfigDict(val_json_bytes="base64", hide_input_in_errors=True)
-
-    site_key: Annotated[bytes, Field(min_length=32, max_length=32)] = Field(repr=False)
-    ca_key: str = Field(repr=False)
-    ca_cert: str
-    values: dict[str, str] = Field(repr=False)
-    shared_ca: bool = True
-
-    def migrated(self, operators: dict[str, str]) -> Contents:
-        """Converts version 1 of the file to the present form."""
-        root = Root(site_key=self.site_key, ca_key=self.ca_key, ca_cert=self.ca_cert, shared_ca=self.shared_ca)
-        return Contents(root=root, values=self.values, operators=operators)

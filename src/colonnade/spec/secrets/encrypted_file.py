@@ -9,8 +9,9 @@ from pydantic import BaseModel, ValidationError
 
 from colonnade.errors import UserError
 from colonnade.model.document_versions import newer_error
-from colonnade.spec.secrets.contents import NEWEST, Contents, FormOne
+from colonnade.spec.secrets.contents import NEWEST, Contents
 from colonnade.spec.secrets.operator_key import identity, key_path, own_name
+from colonnade.upgrade.documents import FormOne
 from colonnade.version import VERSION
 
 

@@ -18,7 +18,7 @@ from colonnade.onhost.lib.files import flush, remove, write_atomically
 from colonnade.onhost.lib.own_files import read_settings
 from colonnade.onhost.lib.standby_paths import CONDITION, DISPENSABLE, FOLLOWS, FROZEN, STANDS_BY, STATE, UNITS
 
-# No apply knows this file, so the apply of an older colonnade cannot start the database either.
+# No apply knows this file, so no apply can start the database either.
 HOLD = f"{UNITS}/patroni.service.d/90-stands-by.conf"
 Verb = Literal["mark", "stop", "fence", "unmark", "start"]
 

@@ -58,7 +58,7 @@ class Site:
 
     def choose(self, log: Callable[[str], None]) -> Choice:
         """Decides what is installed, and how. Raises UserError if a requirement does not exist or needs a compiler."""
-        # The number changes with the fields of Choice: an older colonnade on this computer shares the cache.
+        # The number changes with the fields of Choice: all versions of colonnade on this computer share the cache.
         path = self.cache / f"choice-2-{self._key()}.json"
         if path.is_file():
             return Choice(**{name: tuple(values) for name, values in json.loads(path.read_text()).items()})
