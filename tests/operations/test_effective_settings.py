@@ -28,7 +28,11 @@ def problems_of(folder, files, *target, **variables):
         (f"DEBUG = True\nif DEBUG:\n    EMAIL_BACKEND = {CONSOLE}", ["DEBUG = True in shop", "no mail is sent"]),
         (f"{MAILERS}\nINSTALLED_APPS = ['allauth']", ["no mail is sent"]),
         ("INSTALLED_APPS = ['allauth']", ["mail goes to localhost"]),
-        ("EMAIL_HOST, EMAIL_PORT = 'smtp.example.com', 587", ['egress = ["587/tcp"] in [firewall]']),
+        ("EMAIL_HOST, EMAIL_PORT = 'smtp.example.com', 587", []),
+        (
+            "EMAIL_HOST, EMAIL_PORT = 'smtp.example.com', 25",
+            ['egress = ["465/tcp", "587/tcp", "25/tcp"] in [firewall]'],
+        ),
         ("EMAIL_BACKEND = 'anymail.backends.mailgun.EmailBackend'", []),
         ("ENVIRONMENT, SITE_ROOT = 'local', 'http://localhost:8000'", ["ENVIRONMENT = local", "localhost: SITE_ROOT"]),
     ],
@@ -79,7 +83,7 @@ def test_djangos_settings_are_found_by_the_module_that_is_served(tmp_path):
 
 
 def test_a_variable_with_a_closed_port_is_named_without_its_value():
-    variables = {"MAIL_PORT": "587", "EMAIL_URL": "smtp+ssl://a:secret@example.com:465", "PAGES": "25"}
+    variables = {"MAIL_PORT": "25", "EMAIL_URL": "smtp+ssl://a:secret@example.com:2525", "PAGES": "25"}
     texts = list(closed_mail_ports(designed("trio").layout.site, variables))
-    assert [text.partition(",")[0] for text in texts] == ["MAIL_PORT names port 587", "EMAIL_URL names port 465"]
+    assert [text.partition(",")[0] for text in texts] == ["MAIL_PORT names port 25", "EMAIL_URL names port 2525"]
     assert "secret" not in str(texts)

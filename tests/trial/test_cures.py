@@ -137,11 +137,11 @@ def test_a_value_of_the_labs_file_does_not_reach_the_spec(spec):
 
 
 def test_the_lines_of_check_are_offered(spec):
-    spec.path.write_text(SPEC.replace('COLOUR = "red"', 'MAIL_PORT = "587"'))
+    spec.path.write_text(SPEC.replace('COLOUR = "red"', 'MAIL_PORT = "2525"'))
     spec.path.with_name("shop.py").write_text('UPLOAD_FOLDER = "files"')
     spec.path.with_name("pyproject.toml").write_text('[project]\nrequires-python = "<3.13"')
     lines = [offer.cure.line for offer in advice_of_check(load(spec.path))]
-    assert lines == ['uploads = "files"', 'egress = ["587/tcp"]', 'python = "3.12"']
+    assert lines == ['uploads = "files"', 'egress = ["465/tcp", "587/tcp", "2525/tcp"]', 'python = "3.12"']
 
 
 def test_the_python_that_a_failed_build_advises_is_a_cure(spec):

@@ -8,6 +8,7 @@ from typing import Annotated
 import typer
 
 from colonnade.cli.common.completion import app_names
+from colonnade.cli.common.first_certificate import with_authority
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.cli.common.session import Session, log, open_session
@@ -53,6 +54,7 @@ def apply(
     """Configure the servers as the spec says. A serving site changes one failure domain at a time."""
     session = open_session(file, environment)
     refuse_unanswered(session.loaded.path)
+    session = with_authority(session, yes=yes)
     intent = stated_intent(session.site, new_app or (), uploads_copied or ())
     allowed = Allowed(unreachable=reachable, overwrite=overwrite, intent=intent)
     show_applied(applied := asyncio.run(operation.apply(session, allowed, yes=yes)))

@@ -13,6 +13,7 @@ import typer
 
 from colonnade.cli.common.app_option import AppsOption, selected_apps
 from colonnade.cli.common.developer import own_developer
+from colonnade.cli.common.first_certificate import with_authority
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption, YesOption
 from colonnade.cli.common.session import (
     Session,
@@ -93,6 +94,8 @@ def deploy(
     refuse_unanswered(session.loaded.path)
     if isinstance(session, Session):
         lower_priority(session)
+        if apply:
+            session = with_authority(session, yes=yes)
         if rehearse:
             _rehearse(session, selected_apps(session.site, app), reachable, output)
             return

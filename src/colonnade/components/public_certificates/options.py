@@ -100,7 +100,8 @@ class CertificateOptions(Table):
         alias="from",
         examples=["letsencrypt"],
         description=f"The CA that signs the certificates: {', '.join((OWN, *DIRECTORIES))}, "
-        "or the URL of an ACME directory. Browsers do not trust the site's own CA.",
+        "or the URL of an ACME directory. Browsers do not trust the site's own CA. Without the key, `apply` offers "
+        "Let's Encrypt for public names, and writes your answer here.",
     )
     email: str | None = Field(
         default=None, examples=["ops@example.com"], description="The contact address that the CA gets."
