@@ -1,4 +1,4 @@
-"""Every key that takes a size accepts one spelling, and the older spellings keep their meaning."""
+"""Every key that takes a size reads the same spellings, with the same meaning."""
 
 from __future__ import annotations
 
@@ -6,7 +6,11 @@ import re
 
 import pytest
 
+from colonnade.components.local_proxy.options import LocalProxyOptions
+from colonnade.components.nginx.options import NginxOptions
+from colonnade.components.prometheus.options import PrometheusOptions
 from colonnade.design.plan_notes import plan_notes
+from colonnade.errors import UserError
 from colonnade.model.sizes import size_in_bytes, size_text
 from tests.docs.pages import PAGES, ROOT, name
 from tests.sites import VAULT
@@ -18,26 +22,49 @@ OTHER_SPELLING = re.compile(
 )
 
 
+KEYS = (
+    *("max_body", "memory", "tmp_size", "cache.max_memory", 'uploads.path = "media"\nuploads.size', DISK),
+    *("[web]\nmax_body", "[web]\naccess_log", "[cache]\nmax_memory", "[endpoints]\nreplica_lag"),
+    *("[monitor]\ndisk", "[base]\njournal"),
+)
+
+
+def site_with(loads, key, size):
+    site = loads(f'{HEAD}{ALL}{APP}{key} = "{size}"\n').site
+    return site.apps, site.options
+
+
+@pytest.mark.parametrize("key", KEYS)
+def test_all_spellings_give_the_same_site(loads: Loads, key: str) -> None:
+    site = site_with(loads, key, "512G")
+    for size in ("512g", "512gb", "512 GiB", "524288MB", "0.5TB"):
+        assert site_with(loads, key, size) == site, size
+    assert site_with(loads, key, "513G") != site
+
+
+def test_daemons_get_only_the_units_that_they_know(loads: Loads) -> None:
+    lines = '[web]\nmax_body = "1T"\n[monitor]\ndisk = "1.5g"\n[endpoints]\nreplica_lag = "64k"\n'
+    option = loads(HEAD + ALL + APP + lines).site.option
+    sizes = option(NginxOptions).max_body, option(PrometheusOptions).disk, option(LocalProxyOptions).replica_lag
+    assert sizes == ("1024g", "1536MB", "64kB")
+    assert site_with(loads, "max_body", "1048576") == site_with(loads, "max_body", "1M")
+
+
 @pytest.mark.parametrize(
-    ("key", "size", "older"),
+    ("key", "size", "problem", "hint"),
     [
-        ("max_body", "200M", "200m"),
-        ("[web]\nmax_body", "1G", "1g"),
-        ("[web]\nmax_body", "512K", "512k"),
-        ("cache.max_memory", "256M", "256mb"),
-        ("[cache]\nmax_memory", "2G", "2gb"),
-        ("[cache]\nmax_memory", "0M", "0mb"),
-        ("[endpoints]\nreplica_lag", "64K", "64kB"),
-        ("[monitor]\ndisk", "5G", "5GB"),
-        ('uploads.path = "media"\nuploads.size', "50G", "50GB"),
-        ('uploads.path = "media"\nuploads.size', "1T", "1024GB"),
-        ('uploads.path = "media"\nuploads.size', "2000G", "2TB"),
-        (DISK, "20G", "20GB"),
+        ("memory", "2048", '"2048" has no unit', 'write "2048M" or "2048G"'),
+        ("memory", "0M", "expected at least 1M", '"1M"'),
+        ("memory", "1.3G", "expected a whole number of M", '"1332M"'),
+        (DISK, "500M", "expected at least 1G", '"1G"'),
+        (DISK, "1,5G", "expected a size", "colonnade explain"),
+        ("max_body", "-1M", "expected a size", "colonnade explain"),
     ],
 )
-def test_both_spellings_give_the_same_site(loads: Loads, key: str, size: str, older: str) -> None:
-    new, old, other = (loads(f'{HEAD}{ALL}{APP}{key} = "{text}"\n').site for text in (size, older, f"3{size}"))
-    assert (new.apps, new.options) == (old.apps, old.options) != (other.apps, other.options)
+def test_an_unclear_size_is_refused(loads: Loads, key: str, size: str, problem: str, hint: str) -> None:
+    with pytest.raises(UserError, match=problem) as caught:
+        site_with(loads, key, size)
+    assert hint in caught.value.hint
 
 
 def test_a_stated_default_changes_nothing(loads: Loads) -> None:

@@ -39,7 +39,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.lab.sudo import obtain_root
 from colonnade.model.fault import Fault
 from colonnade.model.site import Role
-from colonnade.model.sizes import UNITS
+from colonnade.model.sizes import SIZE, size_in_bytes
 from colonnade.observe.html.text import clean
 from colonnade.spec.checks.problems import nearest
 
@@ -191,12 +191,11 @@ def _new_folder(session: Session) -> Path:
 
 def _data_size(text: str, target: DrillTarget) -> int:
     """Parses `--data` into bytes. Raises UserError outside the lab, or if the disks have too little room."""
-    if not (match := re.fullmatch(r"(\d{1,6}(?:\.\d+)?) ?([MG])(B?)", text.upper())):
+    if not re.fullmatch(SIZE, text) or text[-1].isdigit():
         raise UserError(f"--data {text}", "expected a size", "--data 500M, or --data 2G", exit_code=Exit.USAGE)
     if not target.lab:
         raise UserError("--data", "would fill the disks of a site in production", "-e lab", exit_code=Exit.USAGE)
-    # `2GB` is decimal, and `2G` is a size as in the spec.
-    size = int(float(match[1]) * ({"M": 1e6, "G": 1e9} if match[3] else UNITS)[match[2]])
+    size = size_in_bytes(text)
     # Its WAL and the writer's copy need room too.
     most = min(target.layout.size(server).database_disk for server in target.site.with_role(Role.DB)) * 3 // 10
     if size > most:

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Iterator
 from fnmatch import fnmatch
 
+from colonnade.model.sizes import size_in_bytes
 from colonnade.model.spec_history import History, Values, applied_values, changes_to
 from colonnade.model.stored_data import DataNote
 from colonnade.spec.tables.model import sections
@@ -19,7 +19,7 @@ EFFECTS = {
     "cache.max_memory": "a cache that has more drops keys, or refuses writes",
     "apps.*.cache.max_memory": "if the cache has more, it drops keys or refuses writes",
 }
-UNITS = {"d": 1, "w": 7, "y": 365, "k": 1 << 10, "m": 1 << 20, "g": 1 << 30, "t": 1 << 40}
+DAYS = {"d": 1, "w": 7, "y": 365}
 
 
 def lowered_limits(history: History, values: Values) -> Iterator[DataNote]:
@@ -44,5 +44,5 @@ def _value(values: Values, key: str) -> str | None:
 
 def _amount(value: str) -> float:
     """Return days or bytes. Zero means that there is no limit."""
-    match = re.match(rf"(\d+)([{''.join(UNITS)}])", value.lower())
-    return int(match[1]) * UNITS[match[2]] if match and int(match[1]) else float("inf")
+    amount = int(value[:-1]) * DAYS[value[-1]] if value[-1] in DAYS else size_in_bytes(value)
+    return amount or float("inf")

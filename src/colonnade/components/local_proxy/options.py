@@ -7,9 +7,9 @@ from typing import Annotated
 from pydantic import Field
 
 from colonnade.components.shared.spec_table import Table
-from colonnade.model.sizes import respelled
+from colonnade.model.sizes import SIZE, whole
 
-Lag = Annotated[str, Field(pattern=r"^\d+([KMG]|kB|MB|GB)$"), respelled(K="kB", M="MB", G="GB")]
+Lag = Annotated[str, Field(pattern=SIZE), whole("K", or_zero=True, spellings={"K": "kB", "M": "MB", "G": "GB"})]
 
 
 class LocalProxyOptions(Table):

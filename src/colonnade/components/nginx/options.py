@@ -7,10 +7,9 @@ from typing import Annotated
 from pydantic import Field
 
 from colonnade.components.shared.spec_table import Table
-from colonnade.model.sizes import respelled
+from colonnade.model.sizes import SIZE, whole
 
-BODY_SIZE = r"^\d+[KMGkmg]?$"
-BodySize = Annotated[str, Field(pattern=BODY_SIZE), respelled(K="k", M="m", G="g")]
+BodySize = Annotated[str, Field(pattern=SIZE), whole("B", or_zero=True, spellings={"K": "k", "M": "m", "G": "g"})]
 MAX_BODY = "16m"
 
 
@@ -34,8 +33,8 @@ class NginxOptions(Table):
         description="The kilobytes that all headers of a request, or of a response, may have together.",
     )
     compress: bool = Field(True, description="Whether nginx compresses the apps' text responses with gzip.")
-    access_log: str = Field(
-        "512M", pattern=r"^\d+[KMGT]$", description="The most disk space for the access log on each web server."
+    access_log: Annotated[str, Field(pattern=SIZE), whole("K", or_zero=True)] = Field(
+        "512M", description="The most disk space for the access log on each web server."
     )
 
     @property

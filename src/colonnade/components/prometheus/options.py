@@ -7,9 +7,9 @@ from typing import Annotated
 from pydantic import Field
 
 from colonnade.components.shared.spec_table import Table
-from colonnade.model.sizes import respelled
+from colonnade.model.sizes import SIZE, whole
 
-DiskSpace = Annotated[str, Field(pattern=r"^[1-9]\d{0,4}[MGT]B?$"), respelled(M="MB", G="GB", T="TB")]
+DiskSpace = Annotated[str, Field(pattern=SIZE), whole("M", spellings={"M": "MB", "G": "GB", "T": "TB"})]
 
 
 class PrometheusOptions(Table):

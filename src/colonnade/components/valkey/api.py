@@ -3,7 +3,7 @@
 from colonnade.components.valkey import WITHOUT_MAJORITY
 from colonnade.components.valkey.instance import DATA
 from colonnade.components.valkey.memory import memory, shares
-from colonnade.components.valkey.options import MEMORY, CacheSize, Policy, ValkeyOptions
+from colonnade.components.valkey.options import CacheSize, Policy, ValkeyOptions
 from colonnade.components.valkey.users import HEALTH, METRICS, purpose
 from colonnade.onhost.lib.valkey import ASK
 
@@ -11,7 +11,6 @@ __all__ = [
     "ASK",
     "DATA",
     "HEALTH",
-    "MEMORY",
     "METRICS",
     "WITHOUT_MAJORITY",
     "CacheSize",

@@ -135,8 +135,7 @@ def _correction(text: str, pattern: str) -> str | None:
     """Returns a hint for text that looks right, or that differs from a valid text only in its spelling."""
     if character := next(filter(None, map(lookalike, text)), None):
         return f"the text has {character[0]}: {character[1]}"
-    as_size = re.sub(r" |(?<=[KMGT])I?B$", "", text.upper())
-    spellings = [as_size, text.lower(), text.upper()] if text[:1].isdigit() else []
+    spellings = [text.lower(), text.upper()] if text[:1].isdigit() else []
     if pattern in (HOST, HOSTNAME) and not text.isascii():
         # Python knows IDNA 2003 alone, which maps these to other letters than registries do.
         if set(text.lower()) & {"\u00df", "\u03c2"}:

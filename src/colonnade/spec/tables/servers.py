@@ -7,7 +7,7 @@ from typing import Annotated
 from pydantic import BeforeValidator, Discriminator, Field, Tag
 
 from colonnade.components.shared.spec_table import Table
-from colonnade.spec.tables.values import NAME, SIZE, Address, Addresses, Line, address_or_table, names_or_servers
+from colonnade.spec.tables.values import NAME, Address, Addresses, Line, MemorySize, address_or_table, names_or_servers
 
 
 class ServerTable(Table):
@@ -47,9 +47,8 @@ class ServerTable(Table):
         description="Whether this app server runs only the processes, jobs and apps that name the server in their "
         "`servers`.",
     )
-    memory: str | None = Field(
+    memory: MemorySize | None = Field(
         default=None,
-        pattern=SIZE,
         examples=["768M"],
         description="The memory that the site may use on this server. Without the key, the site may use all of the "
         "server's memory.",

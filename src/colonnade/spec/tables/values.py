@@ -8,11 +8,9 @@ from typing import Annotated, Any
 
 from pydantic import AfterValidator, BeforeValidator, Field
 
-from colonnade.components.nginx.api import BODY_SIZE
-from colonnade.components.valkey.api import MEMORY
 from colonnade.model.option_values import VARIABLE, one_or_more, wrong_value
 from colonnade.model.python_versions import CHOICES
-from colonnade.model.sizes import UNITS, size_in_bytes
+from colonnade.model.sizes import SIZE, whole
 
 LABEL = r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
 HOSTNAME = rf"^({LABEL}\.)*[a-z]([a-z0-9-]{{0,61}}[a-z0-9])?$"
@@ -29,9 +27,7 @@ RULE_PATH = r"^/([^/*?#\x00-\x1f\x7f]+/)*[^/*?#\x00-\x1f\x7f]*$"
 USER = r"^[A-Za-z0-9._@-]{1,64}$"
 FOLDER = r"^[A-Za-z0-9_.-]+(/[A-Za-z0-9_.-]+)*$"
 IMAGE_PATH = rf"^/?{FOLDER[1:]}"
-SIZE = r"^[1-9][0-9]{0,6}[MGT]$"
 BUCKET = r"^https://[A-Za-z0-9.-]+(:[0-9]{1,5})?(/[A-Za-z0-9.-]+)?$"
-DISK_SIZE = r"^[1-9][0-9]{0,4}[GT]B?$"
 PART = r"[0-9*][0-9*,./~-]*"
 DAY = r"(Mon|Tue|Wed|Thu|Fri|Sat|Sun)"
 CALENDAR = (
@@ -51,8 +47,6 @@ PUBLIC_KEY = r"(ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI[A-Za-z0-9+/]{43})( .*)?"
 
 RULES = {
     OPERATOR: 'a name of at most 32 letters, digits, - and _, like "anna"',
-    MEMORY: 'a size with K, M or G, like "256M"',
-    BODY_SIZE: 'a size with K, M or G, like "200M"',
     HOSTNAME: 'a host name in lower case, like "shop.example.com"',
     HOST: 'a host name in lower case, like "shop.example.com" or "*.example.com"',
     NAME: "lower-case letters, digits and hyphens, a letter first, at most 32",
@@ -68,9 +62,8 @@ RULES = {
     USER: "letters, digits and . _ @ -, at most 64",
     FOLDER: "a path inside the app's folder",
     IMAGE_PATH: 'a path in the app, like "static" or, in an image, "/app/public"',
-    SIZE: 'a size with M, G or T, like "768M"',
+    SIZE: 'a size, like "768M" or "10G"',
     BUCKET: 'its address, like "https://BUCKET.s3.eu-central-1.amazonaws.com" or "https://HOST/BUCKET"',
-    DISK_SIZE: 'a size with G or T, like "20G"',
     CALENDAR: 'a point in time as systemd.time(7) has it, like "*-*-* 03:00" or "hourly"',
     LOGIN: 'a user name, like "deploy"',
     EVENTS: 'letters of notify-keyspace-events, like "Ex"',
@@ -106,12 +99,8 @@ def _python_version(value: Any) -> Any:
     raise wrong_value(f'expected a version from {CHOICES[0]} to {CHOICES[-1]}, got "{value}"', hint)
 
 
-def _in_gigabytes(size: str) -> str:
-    """Return a size in G or T as `20GB`. `TB` stays as it is: it means 1000 G, and T means 1024 G."""
-    return size if size.endswith("B") else f"{size_in_bytes(size) // UNITS['G']}GB"
-
-
-DiskSize = Annotated[str, Field(pattern=DISK_SIZE), AfterValidator(_in_gigabytes)]
+DiskSize = Annotated[str, Field(pattern=SIZE), whole("G")]
+MemorySize = Annotated[str, Field(pattern=SIZE), whole("M")]
 PythonVersion = Annotated[str, BeforeValidator(_python_version), Field(json_schema_extra={"enum": [*CHOICES]})]
 Address = Annotated[str, AfterValidator(_address)]
 Line = Annotated[str, Field(pattern=ONE_LINE)]
