@@ -112,7 +112,7 @@ def test_a_removed_app_has_its_data_and_the_command_named(servers):
     assert not servers.refusals(ONE)
     assert servers.notes(ONE, side=Database(7_600_000)).splitlines() == [
         "! apps.side: the app is removed, and its data stays:",
-        "    the database side (7.6 MB)",
+        "    the database side (7.2 MB)",
         "    the uploaded files, in the database side_uploads",
         "    the content of the uploaded files, in https://first.example.com/uploads-* "
         "(only you can delete this folder)",

@@ -15,9 +15,9 @@ from colonnade.onhost.programs.disks.reserve import GB, objection
     ("size", "has", "free", "reason"),
     [
         (5, 0, 30, None),
-        (6, 0, 30, "a quarter of the server's disk must stay free, so there is room for 5 GB, not for 6"),
+        (6, 0, 30, "a quarter of the server's disk must stay free, so there is room for 5 GB, not for 6 GB"),
         (7, 2, 30, None),
-        (1, 0, 10, "a quarter of the server's disk must stay free, so there is room for 0 GB, not for 1"),
+        (1, 0, 10, "a quarter of the server's disk must stay free, so there is room for 0 GB, not for 1 GB"),
         (1, 2, 90, 'the disk has 2 GB and cannot shrink: set its size to "2G" or more'),
     ],
 )

@@ -32,9 +32,9 @@ def test_commits_wait_for_no_replica_that_has_no_copy_yet(former, is_strict, is_
     [
         ({}, "waits for the disk, at 03:00:00"),
         ({0: 5000, 1: 900_000}, "waits for the disk, at 03:00:00"),
-        ({0: 5000}, "5 of 900 MB"),
-        ({10: 100_000, 0: 0}, "100 of 900 MB, 80 s left"),
-        ({0: 0, 10: 10_000}, "10 of 900 MB, 15 min left"),
+        ({0: 5000}, "4 MB of 878 MB"),
+        ({10: 100_000, 0: 0}, "97 MB of 878 MB, 80 s left"),
+        ({0: 0, 10: 10_000}, "9 MB of 878 MB, 15 min left"),
     ],
 )
 def test_a_copy_says_how_far_it_is(kilobytes_by_second, text):
@@ -46,7 +46,10 @@ def test_a_copy_says_how_far_it_is(kilobytes_by_second, text):
 @pytest.mark.parametrize(
     ("files", "line"),
     [
-        ({"/proc/99/comm": "pg_basebackup\n", "/proc/100/comm": "pg_basebackup\n"}, "copies the database: 5 of 9 MB"),
+        (
+            {"/proc/99/comm": "pg_basebackup\n", "/proc/100/comm": "pg_basebackup\n"},
+            "copies the database: 4 MB of 8 MB",
+        ),
         ({"/proc/99/comm": "pg_rewind\n", "/proc/99/io": "rchar: 7500000\nwchar: 1\n"}, "rewinds: 7 MB read"),
         ({"/proc/99/cmdline": "psql\0application_name=colonnade-verify\0"}, "waits until the primary has verified .*"),
         ({"/proc/99/cmdline": RECOVERING, "data/postmaster.pid": "98\nstarting\n"}, "replays WAL: 0000000100000000A"),

@@ -163,4 +163,4 @@ def test_a_mount_that_hangs_is_not_taken_for_one_that_is_missing() -> None:
     assert read_mount("web", Output(124, ""))[0] is Status.UNKNOWN
     assert read_mount("web", Output(32, ""))[0] is Status.DOWN
     status, text, facts = read_mount("web", Output(0, "      Used  1B-blocks\n1073741824 10737418240\n"))
-    assert (status, text, facts.uploads_of) == (Status.OK, "1.0 of 10 GB used", "web")
+    assert (status, text, facts.uploads_of) == (Status.OK, "1 GB of 10 GB used", "web")

@@ -51,7 +51,9 @@ def test_each_refused_spec_and_each_name_that_is_gone_has_a_step(tmp_path):
         # Images need podman or docker.
         if not app.image:
             # For the app's version of Python, without asking conda-forge for its build.
-            check(replace(app, python=None), Target(app.python or "3.13", "x86_64"), print, tmp_path / "cache")
+            # The stand-in has no requirements: with `packages`, only a server knows which programs exist.
+            stand_in = replace(app, python=None, packages=("stand-in",))
+            check(stand_in, Target(app.python or "3.13", "x86_64"), print, tmp_path / "cache")
     today = surface(sites, VAULT)
     for kind, names in RECORD["names"].items():
         unnamed += [f"{kind}: {name}" for name in names if name not in today[kind] and not has_step(name)]

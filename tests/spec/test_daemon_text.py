@@ -19,10 +19,9 @@ TOO_LONG = "File name too long" if sys.version_info < (3, 14) else "there is no 
         ('[alerts.smtp]\nhost = "2001:db8::25:587"\nsender = "a@example.com"', "expected a host and a port"),
         ('[alerts]\nwebhook = " https://example.com"', "expected a URL"),
         ('[monitor]\nrunbooks = "https://example.com/{{a"', "begins a template"),
-        ('[web]\nmax_body = "99999999999999999999m"', "a size that nginx can count"),
         (f'[apps.b]\npath = "."\nhost = "b.example.com"\ndockerfile = "{"a" * 300}"', TOO_LONG),
     ],
-    ids=["smtp", "webhook", "runbooks", "max_body", "path"],
+    ids=["smtp", "webhook", "runbooks", "path"],
 )
 def test_what_would_fail_later_is_refused(tmp_path: Path, text: str, error: str) -> None:
     (tmp_path / "colonnade.toml").write_text(f"{HEAD}{ALL}{APP}{text}\n")

@@ -12,6 +12,7 @@ from colonnade.components.prometheus.options import PrometheusOptions
 from colonnade.design.plan_notes import plan_notes
 from colonnade.errors import UserError
 from colonnade.model.sizes import size_in_bytes, size_text
+from colonnade.onhost.lib.sizes import format_size
 from tests.docs.pages import PAGES, ROOT, name
 from tests.sites import VAULT
 from tests.spec.conftest import ALL, APP, HEAD, Loads
@@ -58,6 +59,7 @@ def test_daemons_get_only_the_units_that_they_know(loads: Loads) -> None:
         ("memory", "1.3G", "expected a whole number of M", '"1332M"'),
         (DISK, "500M", "expected at least 1G", '"1G"'),
         (DISK, "1,5G", "expected a size", "colonnade explain"),
+        ("max_body", "99999999999G", "more than a server can count", "smaller"),
         ("max_body", "-1M", "expected a size", "colonnade explain"),
     ],
 )
@@ -77,6 +79,20 @@ def test_a_stated_default_changes_nothing(loads: Loads) -> None:
 )
 def test_messages_have_one_spelling(size: str, shown: str) -> None:
     assert size_text(size_in_bytes(size)) == shown
+
+
+@pytest.mark.parametrize(
+    ("size", "text"),
+    [(0, "0 B"), (1023, "1,023 B"), (1234, "1.2 kB"), (56e6, "53.4 MB"), (768 << 20, "768 MB"), (4 << 40, "4 TB")],
+)
+def test_a_size_is_printed_in_its_largest_unit(size: float, text: str) -> None:
+    assert format_size(size) == text
+
+
+def test_a_printed_size_means_the_same_in_the_spec() -> None:
+    for size in ("512K", "768M", "1.5G", "10G", "2T"):
+        assert size_in_bytes(format_size(size_in_bytes(size))) == size_in_bytes(size)
+    assert format_size(size_in_bytes("3.75G"), "MB") == "3,840 MB"
 
 
 def test_the_manual_and_the_examples_have_one_spelling() -> None:

@@ -68,8 +68,6 @@ def test_the_size_has_a_limit(tmp_path: Path) -> None:
         (r'static = "C:\Users"', "a backslash begins an escape"),
         ("drain = 20s", "write seconds as a plain number"),
         ("cache = {\n}", "must be on one line"),
-        ('max_body = "2 GiB"', 'did you mean "2G"?'),
-        ('uploads = { path = "media", size = "5gb" }', 'did you mean "5G"?'),
         ('host = "café.example"', 'did you mean "xn--caf-dma.example"?'),
         ('host = "straße.example"', "its xn-- form"),
         ('jobs.a = { command = "a", at = "24:00" }', ":9:32: apps.web.jobs.a.at: expected the hour"),

@@ -12,6 +12,7 @@ from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOp
 from colonnade.cli.common.session import log, open_session, print_json
 from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.errors import UserError
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.operations.backup import backup as operation
 from colonnade.operations.backup.recovery_sheet import confirm_sheet, recovery_sheet
 from colonnade.operations.restore.moments import describe_moment
@@ -41,7 +42,7 @@ def list_backups(
     print(ROW.format("END", "TYPE", "ON", "SIZE"))
     for backup in backups:
         end = f"{backup.end.astimezone():%Y-%m-%d %H:%M:%S}"
-        row = ROW.format(end, backup.type, backup.server, f"{backup.size / 1e6:,.1f} MB")
+        row = ROW.format(end, backup.type, backup.server, format_size(backup.size))
         print(f"{row}  corrupt, not restored: {backup.damage}" if backup.corrupt else row)
     if since:
         print(f"The database can be restored to any second since {describe_moment(since)}.")

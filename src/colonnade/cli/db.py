@@ -14,7 +14,7 @@ from colonnade.cli.common.app_option import AppOption, selected_app
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, YesOption
 from colonnade.cli.common.session import log, open_session
 from colonnade.errors import Exit, UserError
-from colonnade.model.plurals import volume
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.operations.dumps import copy_data
 from colonnade.operations.dumps import dumps as operation
 from colonnade.operations.dumps.sources import source_of
@@ -108,7 +108,7 @@ def export_database(
         asyncio.run(export_beside(session, chosen, tables or (), target))
     else:
         asyncio.run(operation.export_database(session, chosen, target))
-    print(f"{target}: {volume(target.stat().st_size)}")
+    print(f"{target}: {format_size(target.stat().st_size)}")
     if tables:
         load = f"pg_restore -1 -O -f - {shlex.quote(str(target))} | colonnade psql --app {chosen.spec_name}"
         log(f"`db import` would replace the whole database by this file. To add a table that was dropped: {load}")
@@ -150,5 +150,5 @@ def make_room_for_commits(file: FileOption = DEFAULT_FILE, environment: Environm
     tables = asyncio.run(make_room(open_session(file, environment)))
     print(f"{'SIZE':>12}  {'DATABASE':<16}  TABLE")
     for table in tables:
-        print(f"{table.size / 1e6:>9,.0f} MB  {table.database:<16}  {table.name}")
+        print(f"{format_size(table.size):>12}  {table.database:<16}  {table.name}")
     log('The database takes commits until this room is used up. Free more at once: colonnade psql -- -c "TRUNCATE …"')

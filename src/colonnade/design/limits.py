@@ -19,6 +19,7 @@ from colonnade.components.valkey.api import memory as cache_limits
 from colonnade.design.memory_budget import budget, fitting_workers
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Server, runs_on
+from colonnade.onhost.lib.sizes import format_size
 
 STATED = "set in the spec"
 
@@ -105,4 +106,4 @@ def _count_row(name: str, derived: Derived) -> Row:
 
 
 def _size_row(name: str, derived: Derived) -> Row:
-    return Row(name, f"{derived.value // MB:,} MB", derived.reason)
+    return Row(name, format_size(derived.value, "MB"), derived.reason)

@@ -10,6 +10,7 @@ from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Server, apps_with_uploads, part_on, runs_on
 from colonnade.model.sizes import size_in_bytes
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.spec.scaling import MOST_WORKERS
 
 MOUNT = 60
@@ -25,7 +26,7 @@ def budget(layout: Layout, server: Server) -> dict[str, Derived]:
     for app in layout.site.apps_on(server):
         count, size = (1 if app.disk else 2) * app.workers + _process_count(app), _size(app, SMALL_WORKER)
         workers = "its worker" if app.disk else "twice its workers during a deploy"
-        reason = f"{count} of {size // MB:,} MB each: its processes{f', and {workers}' if app.workers else ''}"
+        reason = f"{count} of {format_size(size, 'MB')} each: its processes{f', and {workers}' if app.workers else ''}"
         parts[f"app {app.name}"] = Derived(count * size, reason)
     return parts
 
@@ -37,8 +38,8 @@ def shortage(layout: Layout, server: Server) -> str | None:
         return None
     largest = max(parts, key=lambda name: parts[name].value)
     return (
-        f"has {memory // MB:,} MB of memory, and its roles can take {needed // MB:,} MB, "
-        f"{parts[largest].value // MB:,} MB of it for {largest}"
+        f"has {format_size(memory, 'MB')} of memory, and its roles can take {format_size(needed, 'MB')}, "
+        f"{format_size(parts[largest].value, 'MB')} of it for {largest}"
     )
 
 
@@ -76,7 +77,8 @@ def _by_memory(layout: Layout, server: Server, app: App) -> Derived:
     sharing = sum(runs_on(server, other) for other in layout.site.apps)
     room = max(0, min(for_apps // sharing, free + parts[f"app {app.name}"].value))
     size = _size(app, USUAL_WORKER)
-    reason = f"its {room // MB:,} MB on {server.name}, at {size // MB:,} MB a worker and twice as many in a deploy"
+    whole, each = format_size(room, "MB"), format_size(size, "MB")
+    reason = f"its {whole} on {server.name}, at {each} a worker and twice as many in a deploy"
     return Derived((room // size - _process_count(part_on(server, app))) // 2, reason)
 
 

@@ -11,6 +11,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from colonnade.errors import UserError
+from colonnade.onhost.lib.sizes import format_size
 
 Log = Callable[[str], None]
 """Takes one short line of progress."""
@@ -72,12 +73,8 @@ def require_space(folder: Path, needed: int, purpose: str) -> None:
     """Raises UserError unless the disk holding `folder` has `wanted` bytes free."""
     free = shutil.disk_usage(nearest_existing(folder)).free
     if free < needed:
-        problem = f"{purpose} needs {megabytes(needed)} and only {megabytes(free)} are free"
+        problem = f"{purpose} needs {format_size(needed)} and only {format_size(free)} are free"
         raise UserError(str(folder), problem, "free some space, or take another lab down")
-
-
-def megabytes(size: int) -> str:
-    return f"{size / 1e6:,.0f} MB"
 
 
 def fill_machine_id(root: Path = Path("/")) -> None:

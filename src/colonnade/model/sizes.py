@@ -12,7 +12,9 @@ from pydantic import AfterValidator
 from colonnade.model.option_values import wrong_value
 
 UNITS = {"B": 1, "K": 1 << 10, "M": 1 << 20, "G": 1 << 30, "T": 1 << 40}
-SIZE = r"^([0-9]{1,15}(?:\.[0-9]{1,6})?) ?(?:([KMGTkmgt])(?:[iI]?[bB])?|[bB])?$"
+SIZE = r"^([0-9]{1,18}(?:\.[0-9]{1,6})?) ?(?:([KMGTkmgt])(?:[iI]?[bB])?|[bB])?$"
+# The daemons count bytes in 63 bits.
+LARGEST = 1 << 62
 IN_SPEC = {"K": "K", "M": "M", "G": "G", "T": "T"}
 
 
@@ -36,6 +38,8 @@ def whole(unit: str, *, or_zero: bool = False, spellings: Mapping[str, str] = IN
         size, step = size_in_bytes(text), UNITS[unit]
         if size and step > 1 and text[-1].isdigit():
             raise wrong_value(f'"{text}" has no unit', f'write "{text}M" or "{text}G"')
+        if size > LARGEST:
+            raise wrong_value(f'"{text}" is more than a server can count', "write a smaller size")
         if size % step or not (size or or_zero):
             expected = f"at least 1{unit}" if size < step else f"a whole number of {unit}"
             larger = size_text(max(1, ceil(Fraction(size, step))) * step)

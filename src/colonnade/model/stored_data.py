@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Literal
 
+from colonnade.onhost.lib.sizes import format_size
+
 
 @dataclass(frozen=True)
 class StoredData:
@@ -19,7 +21,7 @@ class StoredData:
     """The bytes of a database, if PostgreSQL has answered."""
 
     def __str__(self) -> str:
-        size = f" ({self.size / 1e6:,.1f} MB)" if self.size is not None else ""
+        size = f" ({format_size(self.size)})" if self.size is not None else ""
         if self.kind == "database":
             return f"the database {self.name}{size}"
         if self.kind == "uploads":

@@ -11,6 +11,7 @@ from colonnade.model.progress import server_lines
 from colonnade.model.scripts import sql_script
 from colonnade.model.site import Role
 from colonnade.observe.run_probes import run_probes
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.operations.session import Session
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet, open_fleet
@@ -48,7 +49,7 @@ async def _delete_ballast(session: Session, fleet: Fleet) -> bool:
         """Deletes ballast on the server, and returns how many ballast files are left."""
         answer = await remote.require(f"{PROGRAM} delete", "no ballast can be deleted", hint="colonnade apply")
         freed, left = map(int, answer.split())
-        result = f"{freed / 1e6:,.0f} MB freed, ballast files left: {left}" if freed else "no ballast file is left"
+        result = f"{format_size(freed)} freed, ballast files left: {left}" if freed else "no ballast file is left"
         session.log(f"{remote.server.name}: {result}")
         return left
 

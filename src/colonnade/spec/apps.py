@@ -16,6 +16,7 @@ from colonnade.model.container_image import ContainerImage
 from colonnade.model.developers import Developer
 from colonnade.model.private_apps import private_host, private_url, url_variable
 from colonnade.model.readers import Reader
+from colonnade.model.sizes import UNITS, size_in_bytes
 from colonnade.spec.checks import app_hosts, app_names, images, placement, uploads
 from colonnade.spec.checks.problems import Problem, nearest
 from colonnade.spec.checks.schedules import ScheduleError, check_schedule
@@ -238,8 +239,7 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
 
 
 def _gigabytes(size: str) -> int:
-    """Converts a size in GB or TB to gigabytes."""
-    return int(size[:-2]) * (1000 if size.endswith("TB") else 1)
+    return size_in_bytes(size) // UNITS["G"]
 
 
 def _build_image(table: AppTable) -> ContainerImage:

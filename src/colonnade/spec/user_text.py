@@ -11,8 +11,9 @@ from pathlib import Path
 from typing import IO
 
 from colonnade.errors import UserError
+from colonnade.onhost.lib.sizes import format_size
 
-LARGEST = 8_000_000
+LARGEST = 8 << 20
 """Bytes. A spec with a thousand servers has 0.1 MB, and a provider's JSON for them about 6."""
 STDIN = "stdin"
 MARKS = (
@@ -56,7 +57,7 @@ def decode(file: IO[bytes], where: str, errors: str = "strict") -> str:
     """
     data = file.read(LARGEST + 1)
     if len(data) > LARGEST:
-        text = f"too large: expected at most {LARGEST // 1_000_000} MB of text"
+        text = f"too large: expected at most {format_size(LARGEST)} of text"
         raise UserError(where, text, "check that this is the right file")
     encoding = _encoding(data)
     try:

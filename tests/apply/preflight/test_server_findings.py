@@ -43,7 +43,7 @@ def test_healthy_servers_have_none() -> None:
         ),
         (
             {"free": 900_000_000},
-            "error: a: 0.9 GB of disk are free under /var/lib; free 2 GB for packages, and room for data",
+            "error: a: 858 MB of disk are free under /var/lib; free 1.9 GB for packages, and room for data",
         ),
         (
             {"actual": replace(ACTUAL, facts=replace(ACTUAL.facts, memory=512_000_000))},

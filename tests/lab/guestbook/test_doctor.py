@@ -139,7 +139,7 @@ def test_each_fault_of_the_database_is_a_finding(mirrored: LabSite) -> None:
             "vacuum does not get through table public.doctor",
         ),
         Fault(primary, f"{sql('web', twice)} || true", "true", "index public.doctor_a is invalid"),
-        Fault(primary, sql("web", larger), "true", "table public.doctor takes 8.2 GB"),
+        Fault(primary, sql("web", larger), "true", "table public.doctor takes 7.6 GB"),
         Fault(primary, sql("postgres", *german), sql("postgres", "DROP DATABASE IF EXISTS german"), "text sorts"),
     ]
     expect(mirrored, faults)
@@ -164,7 +164,7 @@ systemctl restart prometheus"""
     forget = f"systemctl stop prometheus; rm -rf /tmp/past {METRICS}/01*; systemctl start prometheus"
     with broken(mirrored, [Fault("mon1", past, forget, "")]):
         mirrored.await_verdict()
-        assert findings(mirrored, Exit.FAILED) == {("db1", "the disk /srv/photos is full: 2.0 GB more each day")}
+        assert findings(mirrored, Exit.FAILED) == {("db1", "the disk /srv/photos is full: 1.9 GB more each day")}
     mirrored.await_verdict()
 
 

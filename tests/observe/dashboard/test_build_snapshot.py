@@ -9,7 +9,6 @@ import pytest
 from colonnade.model.probe import Reading, Status
 from colonnade.observe.dashboard.build_snapshot import build_snapshot
 from colonnade.observe.dashboard.diagram_tiers import groups
-from colonnade.observe.dashboard.formatting import volume
 from colonnade.observe.dashboard.snapshot import Link, Load
 from colonnade.observe.status import judge
 from tests.observe.dashboard import stories
@@ -89,10 +88,3 @@ def test_alerts_come_worst_first_then_oldest() -> None:
     assert [alert.severity for alert in alerts] == ["critical"] * 3 + ["warning"] * 3 + ["info"] * 3
     assert alerts[0].since < alerts[1].since
     assert stories.seen(stories.blind()).alerts is None
-
-
-@pytest.mark.parametrize(
-    ("count", "text"), [(0, "0 B"), (999, "999 B"), (1234, "1.2 kB"), (56e6, "56 MB"), (4e12, "4000 GB")]
-)
-def test_volumes(count: float, text: str) -> None:
-    assert volume(count) == text

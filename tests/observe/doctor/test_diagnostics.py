@@ -212,12 +212,12 @@ def test_every_diagnostic_is_tested() -> None:
         (
             "replication slots",
             rows(SLOT),
-            f"3 replication slot db2 has no reader and keeps 1.0 GB of WAL; start its reader, or drop it: {DROP_SLOT}",
+            f"3 replication slot db2 has no reader and keeps 954 MB of WAL; start its reader, or drop it: {DROP_SLOT}",
         ),
         (
             "replication slots",
             rows({**SLOT, "slot": "b", "idle": 90, "kept": 4e5}),
-            "- replication slot b has no reader and keeps 0.0 GB of WAL; "
+            "- replication slot b has no reader and keeps 391 kB of WAL; "
             "bring b back, or remove it: colonnade scale --remove b",
         ),
         (
@@ -264,7 +264,7 @@ def test_every_diagnostic_is_tested() -> None:
         (
             "bloat",
             rows({"database": "web", "table": "notes", "size": 41e9, "needed": 9e9}),
-            "- table notes takes 41.0 GB for 9.0 GB of rows; "
+            "- table notes takes 38.2 GB for 8.4 GB of rows; "
             f'this locks the table: {PSQL} -c "VACUUM (FULL, ANALYZE) notes"',
         ),
         (
@@ -282,13 +282,12 @@ def test_every_diagnostic_is_tested() -> None:
             "room for a copy",
             "3545000000\n3817000000\n0\n",
             "0 no backup can be tested, and no rows or single app restored: "
-            f"a copy of the database needs 4,431.2 MB, and 3,817.0 MB are free; {LARGER_DISK}",
+            f"a copy of the database needs 4.1 GB, and 3.6 GB are free; {LARGER_DISK}",
         ),
         (
             "room for a copy",
             "4000000000\n5500000000\n0\n",
-            "- soon no backup can be tested: "
-            f"a copy of the database needs 5,000.0 MB, and 5,500.0 MB are free; {LARGER_DISK}",
+            f"- soon no backup can be tested: a copy of the database needs 4.7 GB, and 5.1 GB are free; {LARGER_DISK}",
         ),
     ],
 )
@@ -298,8 +297,8 @@ def test_a_fault_is_a_problem(name: str, text: str, expected: str) -> None:
 
 def test_a_full_disk_needs_no_trend() -> None:
     assert problems("free space", "1000000 40000000 /\n0 60000 /srv/colonnade-disks/store/mount\n") == [
-        "0 the disk / is full: 1,024.0 MB are free; a larger disk, or delete old data",
-        "0 the disk /srv/colonnade-disks/store/mount is full: 0.0 kB are free; "
+        "0 the disk / is full: 977 MB are free; a larger disk, or delete old data",
+        "0 the disk /srv/colonnade-disks/store/mount is full: 0 B are free; "
         "raise the size of the app's disk, and apply",
     ]
 
@@ -307,7 +306,7 @@ def test_a_full_disk_needs_no_trend() -> None:
 def test_a_disk_that_fills_steadily() -> None:
     points = over_days(15, 60 * GIGABYTE, -2 * GIGABYTE)
     assert problems("disks", "", *points, mountpoint="/") == [
-        "15 the disk / is full: 2.0 GB more each day; a larger disk, or delete old data"
+        "15 the disk / is full: 1.9 GB more each day; a larger disk, or delete old data"
     ]
 
 

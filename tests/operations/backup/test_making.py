@@ -79,7 +79,7 @@ def test_it_fails_and_the_other_keeper_has_its_turn(keeper: Keeper, problem: str
 
 
 def test_with_a_bucket_one_server_must_make_it() -> None:
-    assert back_up(Keeper("a"), Keeper("b", "diff"), bucket=True) == ["b: done, a diff backup of 5.0 MB"]
+    assert back_up(Keeper("a"), Keeper("b", "diff"), bucket=True) == ["b: done, a diff backup of 4.8 MB"]
     with pytest.raises(UserError, match="no backup was made"):
         back_up(Keeper("a"), Keeper("b"), bucket=True)
 
@@ -112,4 +112,4 @@ def test_a_unit_that_only_tidies_up_after_an_earlier_backup_is_started_again(buc
                 return Result(0, b"activating\n", b"")
             return await super().run(words)
 
-    assert back_up(Tidying("a", "diff"), bucket=bucket)[-1] == "a: done, a diff backup of 5.0 MB"
+    assert back_up(Tidying("a", "diff"), bucket=bucket)[-1] == "a: done, a diff backup of 4.8 MB"

@@ -114,7 +114,7 @@ def test_it_cannot_take_the_place_of_the_uploads(bench: Bench) -> None:
         ("echo 'Read-only file system: x' >&2; exit 1", "failed on app1: ", "only to the app's folder and to /tmp"),
         ("echo 'Error 111: Connection refused' >&2; exit 1", "failed on app1: ", "add --skip-checks"),
         ("true", "it collected no file", "remove both"),
-        ("head -c 3000 /dev/zero >out/big", "it made more than 0 MB on app1", "copies no uploads"),
+        ("head -c 3000 /dev/zero >out/big", "it made more than 2 kB on app1", "copies no uploads"),
     ],
 )
 def test_what_fails_changes_nothing(

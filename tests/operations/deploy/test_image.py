@@ -90,7 +90,7 @@ def test_a_large_image_is_named_before_it_is_read(engine: FakeEngine, make: Buil
     (engine.folder / "files.tar").unlink()
     with pytest.raises(UserError, match="could not read the image to its end"):
         make(lines.append)
-    assert "the image's layers have 5.0 GB" in lines[-1]
+    assert "the image's layers have 4.7 GB" in lines[-1]
 
 
 def test_an_image_is_read_once(engine: FakeEngine, make: Build) -> None:

@@ -122,7 +122,7 @@ def test_what_changed_on_the_way_is_refused_and_leaves_nothing(
 def test_a_disk_that_is_too_full_is_told_with_numbers(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(layers, "free_bytes", lambda path: 70 << 20)
     wanted = layer("app", [Member("large", b"0" * (4 << 20))])
-    with pytest.raises(Failed, match="70 MB free, and the release needs 9 MB and leaves 64 MB to the daemons"):
+    with pytest.raises(Failed, match="70 MB free, and the release needs 8 MB and leaves 64 MB to the daemons"):
         lacking(folder, wanted)
     # Not even its list, for which there may be no room at all.
     assert list(folder.iterdir()) == []

@@ -24,7 +24,7 @@ def test_each_line_is_shown_once_and_an_unfinished_line_names_the_wait(tmp_path,
     assert after("\x1b[36mRunning migrations:\x1b[0m\n  Applying 0002...") == ["Running migrations:"]
     assert output.last_line == "Applying 0002..."
     assert after(" OK\n10 %\r99 %\r\n") == ["  Applying 0002... OK", "99 %"]
-    assert after("row\n" * 26_000) == ["… 100.0 kB left out", *["row"] * 1000]
+    assert after("row\n" * 26_000) == ["… 97.7 kB left out", *["row"] * 1000]
     log.write_text("")
     assert after("after the log was cut\n") == ["after the log was cut"]
     assert after("done", is_running=False) == ["done"]

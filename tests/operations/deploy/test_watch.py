@@ -79,7 +79,7 @@ CASES = {
         (0.1, BACK, "4 of 4 requests failed on the new workers, and 0 of 18"),
     ),
     "a release breaks a page during an overload": (
-        [(NEW, PAY, 100, 30), (OTHER, PAY, 300, 0), ("busy", PAY, 45, 45), ("", PAY, 45, 45)],
+        [(NEW, PAY, 100, 30), (OTHER, PAY, 300, 0), ("", PAY, 90, 90)],
         (0.1, BACK, "30 of 100 requests for POST /pay failed on the new workers, and 0 of 300"),
     ),
     "a release repairs a rare page, and breaks the rest": (

@@ -46,7 +46,7 @@ def short_waits(monkeypatch):
 def test_the_server_that_lacks_room_is_named_and_a_silent_server_is_not():
     disks = room_with({"a": 60, "b": None, "c": 30})
     asyncio.run(disks.require(20 * GB))
-    with pytest.raises(UserError, match=r"c: lacks 15,000\.0 MB for a new database of 40,000\.0 MB"):
+    with pytest.raises(UserError, match=r"c: lacks 14 GB for a new database of 37\.3 GB"):
         asyncio.run(disks.require(40 * GB))
 
 

@@ -18,7 +18,7 @@ from colonnade.operations.restore import restore
 from colonnade.operations.restore.replace_database import Archived, DatabaseReplacement
 from colonnade.operations.session import load_session
 from colonnade.operations.visit import Visit
-from colonnade.remote.connection import Remote, Result
+from colonnade.remote.connection import Remote
 from colonnade.spec import load
 from colonnade.spec.secrets.store import set_secret
 from tests.sites import example
@@ -287,13 +287,3 @@ def test_a_copy_is_made_on_a_replica_after_the_primary_has_archived(beside):
     assert beside.run(*TO, "--beside") == "last commit in it: noon\nread it: colonnade psql --beside\n"
     commands = [event.replace(restore_beside.ROOT, "") for event in beside.events if ": " in event]
     assert commands[:2] == ["a: /archive", "c: /beside start --type=time 2>&1"]
-
-
-def test_a_copy_that_an_older_program_has_paused_too_early_is_removed(beside):
-    def answer(remote, words):
-        return Result(int(words == restore_beside.HAS_STOPPED), b"", b"")
-
-    beside.note(Remote, "run", answer, lambda remote, words: words)
-    with pytest.raises(UserError, match="paused before the moment"):
-        beside.run(*TO, "--beside")
-    assert beside.events[-1].endswith("/beside stop")

@@ -28,7 +28,7 @@ def rooms(*free: int) -> dict[str, Room]:
 
 def test_what_does_not_fit_on_every_database_server_is_refused() -> None:
     require_room(with_uploads(20), rooms(21, 30, 25))
-    with pytest.raises(UserError, match=r"b: uploaded files may take 20 GB, and its disk has room for 19.0 GB"):
+    with pytest.raises(UserError, match=r"b: uploaded files may take 20 GB, and its disk has room for 19 GB"):
         require_room(with_uploads(20), rooms(21, 19, 25))
 
 

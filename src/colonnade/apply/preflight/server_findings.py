@@ -20,6 +20,7 @@ from colonnade.model.finding import Finding
 from colonnade.model.layout import Layout
 from colonnade.model.networks import is_private
 from colonnade.model.site import Role, Server, Site
+from colonnade.onhost.lib.sizes import format_size
 
 MACHINES = ("x86_64", "aarch64")
 """What Debian has all the packages for, and PyPI most wheels."""
@@ -81,8 +82,8 @@ def _size(layout: Layout, server: Server, server_facts: ServerFacts) -> Iterator
     if server.memory is None and (text := shortage(layout, server)):
         yield Finding("warning", server.name, text, "use a larger server, or give it fewer roles")
     if server_facts.free < SPACE:
-        text = f"{server_facts.free / 1e9:.1f} GB of disk are free under /var/lib"
-        yield Finding("error", server.name, text, f"free {SPACE / 1e9:.0f} GB for packages, and room for data")
+        text = f"{format_size(server_facts.free)} of disk are free under /var/lib"
+        yield Finding("error", server.name, text, f"free {format_size(SPACE)} for packages, and room for data")
 
 
 def _taken_ports(design: Design, server: Server, server_facts: ServerFacts) -> Iterator[Finding]:

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 from colonnade.design.limits import Row, limits, memory_rows
 from colonnade.model.layout import Layout
 from colonnade.model.site import Server
+from colonnade.onhost.lib.sizes import format_size
 
 
 def as_text(layout: Layout, servers: Iterable[Server]) -> str:
@@ -21,7 +22,7 @@ def _lines(layout: Layout, server: Server) -> Iterator[str]:
     """Yields the server's size, its derived limits, and its memory under full load."""
     size = layout.size(server)
     guess = "" if server.name in layout.facts else " (assumed: `colonnade plan` measures it)"
-    yield f"{size.memory >> 20:,} MB and {size.cpus} cores{guess}; {', '.join(sorted(server.roles))}"
+    yield f"{format_size(size.memory, 'MB')} and {size.cpus} cores{guess}; {', '.join(sorted(server.roles))}"
     yield from map(_line, limits(layout, server))
     yield "  memory under full load:"
     yield from (_line(row._replace(name=f"  {row.name}")) for row in memory_rows(layout, server))

@@ -11,6 +11,7 @@ from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.probe import NO_FACTS, Output, Probe, Result, Status
 from colonnade.model.scripts import shell_script
+from colonnade.onhost.lib.sizes import format_size
 
 FULL = 0.95
 # journald deletes an eighth of the journal at a time.
@@ -32,8 +33,8 @@ def read_bounds(app: App, journal_limit: int, output: Output) -> Result:
         return Status.UNKNOWN, "its folders cannot be measured", NO_FACTS
     for _, free, blocks, block_size, path in (words for words in lines if words[0] == "tmpfs"):
         if int(blocks) and int(free) <= (1 - FULL) * int(blocks):
-            folder, size = path.partition("/root")[2], int(blocks) * int(block_size) >> 20
-            text = f"{folder} is full at {size} MB: delete files there, or raise tmp_size in [apps.{app.spec_name}]"
+            folder, size = path.partition("/root")[2], format_size(int(blocks) * int(block_size))
+            text = f"{folder} is full at {size}: delete files there, or raise tmp_size in [apps.{app.spec_name}]"
             return Status.DEGRADED, text, NO_FACTS
     now = int(lines[-1][1])
     files = [(float(words[1]), int(words[2]) << 10) for words in lines if words[0] == "journal"]

@@ -19,6 +19,7 @@ from colonnade.model.layout import Layout
 from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.resources import Directory, File, Package, Resource, Unit
 from colonnade.model.site import Role, Server
+from colonnade.onhost.lib.sizes import format_size
 
 NAME = "disks"
 ROOT = "/etc/colonnade/disks"
@@ -55,7 +56,7 @@ def read_disk(app: str, output: Output) -> Result:
     if output.code:
         return Status.DOWN, f"not mounted: {app} cannot start", NO_FACTS
     used, free = (int(number) for number in output.text.split()[-2:])
-    return Status.OK, f"{used / 2**30:.1f} GB used, {free / 2**30:.1f} GB free", ProbeFacts(disk_of=app)
+    return Status.OK, f"{format_size(used)} used, {format_size(free)} free", ProbeFacts(disk_of=app)
 
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:

@@ -9,8 +9,8 @@ from colonnade.components.shared.disks import FULL, list_disks
 from colonnade.model import app_disks
 from colonnade.model.diagnostic import DAY, Answer, Diagnostic, Problem
 from colonnade.model.layout import Layout
-from colonnade.model.plurals import volume
 from colonnade.model.site import Server
+from colonnade.onhost.lib.sizes import format_size
 
 # Without the range, one failed scrape would hide a server until the next good one.
 FREE = "min by (server, mountpoint) (last_over_time(node_filesystem_avail_bytes[5m]))"
@@ -41,7 +41,7 @@ def read_full_disks(answer: Answer) -> Iterable[Problem]:
         if int(free) < FULL * int(size):
             is_of_app = path.startswith(f"{app_disks.DISKS}/")
             hint = "raise the size of the app's disk, and apply" if is_of_app else "a larger disk, or delete old data"
-            yield Problem(f"the disk {path} is full: {volume(max(0, int(free)) << 10)} are free", hint, 0)
+            yield Problem(f"the disk {path} is full: {format_size(max(0, int(free)) << 10)} are free", hint, 0)
 
 
 def read_disks(answer: Answer) -> Iterable[Problem]:
@@ -53,7 +53,7 @@ def read_disks(answer: Answer) -> Iterable[Problem]:
         at, free = disk.points[-1]
         days = free / -change - (answer.now - at) / DAY
         if days < REACH * (at - disk.points[0][0]) / DAY:
-            text = f"the disk {disk.labels['mountpoint']} is full: {-change / 1e9:.1f} GB more each day"
+            text = f"the disk {disk.labels['mountpoint']} is full: {format_size(-change)} more each day"
             yield Problem(text, "a larger disk, or delete old data", max(0, days))
 
 

@@ -9,6 +9,7 @@ from colonnade.components.shared.postgres.disk import reserve
 from colonnade.model.layout import Layout
 from colonnade.model.rules import AlertRule, Rule, Severity
 from colonnade.model.site import Role
+from colonnade.onhost.lib.sizes import format_size
 
 WARNING, CRITICAL = Severity.WARNING, Severity.CRITICAL
 ARCHIVED = (
@@ -35,7 +36,7 @@ def alerts(layout: Layout) -> Iterable[Rule]:
         WARNING,
         "database",
         f"the storage of the backups{on_server} does not answer",
-        f"While no storage answers, new commits wait on the primary, {reserve(layout) / 1e9:.1f} GB at most. "
+        f"While no storage answers, new commits wait on the primary, {format_size(reserve(layout))} at most. "
         f"The database can be restored to any moment until {ARCHIVED}.",
         for_="15m",
     )

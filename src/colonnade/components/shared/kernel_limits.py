@@ -6,9 +6,10 @@ They follow the whole machine, and not the `memory` of a server in the spec: tha
 from __future__ import annotations
 
 from colonnade.components.shared.postgres.memory import buffer_memory
-from colonnade.components.shared.sizing import MB, Derived, daemon_memory, machine_memory
+from colonnade.components.shared.sizing import Derived, daemon_memory, machine_memory
 from colonnade.model.layout import Layout
 from colonnade.model.site import Server
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.lib.slices import OOM_SCORE
 
 WHOLE = 1000
@@ -26,7 +27,7 @@ def apps_share(layout: Layout, server: Server) -> Derived:
     """
     daemons = daemon_memory(server)
     share = WHOLE - WHOLE * daemons // machine_memory(layout, server)
-    return Derived(max(WHOLE // 4, share), f"all but the {daemons // MB:,} MB of the daemons")
+    return Derived(max(WHOLE // 4, share), f"all but the {format_size(daemons, 'MB')} of the daemons")
 
 
 def query_oom_score(layout: Layout, server: Server) -> int:

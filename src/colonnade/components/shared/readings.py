@@ -7,6 +7,7 @@ from datetime import UTC, datetime
 from typing import Any
 
 from colonnade.model.probe import ProbeFacts, Result, Status
+from colonnade.onhost.lib.sizes import format_size
 
 CERTIFICATE_METRIC = "colonnade_public_certificate_"
 """Of certificates that visitors see. Then `start`, `end` or `renewal` with `_timestamp_seconds`, or `info`."""
@@ -34,4 +35,4 @@ def describe_certificate(name: str, certificate: Mapping[str, Any]) -> Result:
 def describe_use(app: str, used: float, size: float) -> tuple[str, ProbeFacts]:
     """Returns the text and facts of the uploads' used space, for `status` and the dashboard. Both numbers are bytes."""
     facts = ProbeFacts(uploads_of=app, details={"used": f"{used:.0f}"})
-    return f"{used / 2**30:.1f} of {size / 2**30:.0f} GB used", facts
+    return f"{format_size(used)} of {format_size(size)} used", facts

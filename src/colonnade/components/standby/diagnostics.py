@@ -23,6 +23,7 @@ from colonnade.model.probe import Status
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Role, Server, Site, host_under
 from colonnade.onhost.lib.copy_size import room_for_copy
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.lib.standby_paths import FOLLOWER_SOCKETS
 from colonnade.onhost.steps.follower import HEARTBEAT
 
@@ -32,7 +33,6 @@ FOR_A_LOSS = (TTL_CHECK, PROVIDER_CHECK)
 LOOK_UP = f"{ROOT}/look-up"
 # Seconds. Several DNS providers allow no shorter TTL.
 LONGEST_TTL = 300
-GB = 1e9
 
 
 def read_follower(partner: Partner, answer: Answer) -> Iterable[Problem]:
@@ -76,9 +76,9 @@ def read_disk(needed: int, answer: Answer) -> Iterable[Problem]:
     The answer has the database's size and the free bytes. A serving primary needs `needed` more bytes for its WAL.
     """
     size, free = map(int, answer.text.split())
-    sizes = f"{free / GB:.1f} GB are free beside a database of {size / GB:.1f} GB"
+    sizes = f"{format_size(free)} are free beside a database of {format_size(size)}"
     if free < (wanted := needed + size // 10):
-        yield Problem(f"{sizes}, and a takeover needs {wanted / GB:.1f} GB", "make the disk larger", days=0)
+        yield Problem(f"{sizes}, and a takeover needs {format_size(wanted)}", "make the disk larger", days=0)
     elif free < room_for_copy(size):
         yield Problem(f"{sizes}: too little for a rehearsal", "make the disk larger")
 

@@ -12,6 +12,7 @@ from colonnade.drill.sql.driver import ERRORS
 from colonnade.drill.sql.routes import Route, Routes
 from colonnade.errors import UserError
 from colonnade.model.scripts import sql_script
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.lib.time_limit import wait_at_most
 
 TABLES, COPY = sql_script("drill/workload", "bulk-tables"), sql_script("drill/workload", "bulk-copy")
@@ -25,7 +26,7 @@ PATIENCE = 120.0
 async def fill(routes: Routes, size: int, log: Callable[[str], None]) -> None:
     """Fills the database with `size` bytes of rows, and logs the progress."""
     for done in range(0, size, STEP):
-        log(f"filling the database: {done / 1e6:,.0f} of {size / 1e6:,.0f} MB")
+        log(f"filling the database: {format_size(done)} of {format_size(size)}")
         try:
             await _execute(routes.up[0], FILL.format(done // ROW + 1, min(size, done + STEP) // ROW))
         except ERRORS as error:

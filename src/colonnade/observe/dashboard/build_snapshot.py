@@ -10,7 +10,6 @@ from colonnade.model.component import Tier
 from colonnade.model.outline import Outline, OutlineServer
 from colonnade.model.probe import Reading, Readings, Status
 from colonnade.model.site import Role
-from colonnade.observe.dashboard.formatting import volume
 from colonnade.observe.dashboard.snapshot import Link, Load, Observation, Row, Snapshot
 from colonnade.observe.status import (
     ClusterPrimaries,
@@ -23,6 +22,7 @@ from colonnade.observe.status import (
     worst_status,
 )
 from colonnade.observe.status_facts import replication_lag
+from colonnade.onhost.lib.sizes import format_size
 
 Holders = Mapping[str, Sequence[str]]
 """Names of the load balancers that hold each virtual address."""
@@ -157,5 +157,5 @@ def _from_primary(
         ]
         if server.name not in part.servers and replicas:
             has_lag = replicas[0].facts.wal is not None and server.name in lag
-            text = f"{volume(lag[server.name])} behind" if has_lag else ""
+            text = f"{format_size(lag[server.name])} behind" if has_lag else ""
             yield Link(f"{role}:{part.servers[0]}", f"{role}:{server.name}", replicas[0].status, None, text, True)

@@ -82,12 +82,3 @@ def day_and_clock(at: float) -> str:
 def stamp(at: float) -> str:
     """Format a time for the attribute `datetime` of a `time` element."""
     return datetime.fromtimestamp(at, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-
-
-def volume(count: float) -> str:
-    """Format bytes: `0 B`, `3.4 MB`."""
-    for unit in ("B", "kB", "MB", "GB"):
-        if count < 1000 or unit == "GB":
-            break
-        count /= 1000
-    return f"{count:.0f} {unit}" if unit == "B" or count >= 10 else f"{count:.1f} {unit}"

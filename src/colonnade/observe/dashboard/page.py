@@ -19,6 +19,7 @@ from colonnade.observe.dashboard.snapshot import Row, Snapshot
 from colonnade.observe.html.text import clean
 from colonnade.observe.prometheus import Alert
 from colonnade.observe.status_facts import certificate_days, public_certificates, uploaded_files
+from colonnade.onhost.lib.sizes import format_size
 
 FILES = {
     file.name: file.read_text(encoding="utf-8")
@@ -50,7 +51,7 @@ def environment() -> Environment:
         trim_blocks=True,
         lstrip_blocks=True,
     )
-    environment.globals.update(words=words, link_title=link_title)
+    environment.globals.update(words=words, format_size=format_size, link_title=link_title)
     return environment
 
 

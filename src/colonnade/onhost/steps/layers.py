@@ -15,6 +15,7 @@ from typing import IO, cast
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.files import flush, free_bytes, rename
 from colonnade.onhost.lib.hashes import copy_hashed
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.steps.bytecode import Interpreter, bytecode, compile_modules, interpreter_in
 
 # Bytes left for the daemons of a server that a release nearly fills.
@@ -51,8 +52,8 @@ def lacking(folder: str, layers: Mapping[str, Entries]) -> dict[str, list[str]]:
     needed = GROWTH * sum(sizes[name][key] for name, keys in missing.items() for key in keys)
     free = free_bytes(folder)
     if missing and needed + RESERVE > free:
-        text = "{} MB free, and the release needs {} MB and leaves {} MB to the daemons"
-        raise Failed("the disk is too full: " + text.format(free >> 20, (needed >> 20) + 1, RESERVE >> 20))
+        text = "{} free, and the release needs {} and leaves {} to the daemons"
+        raise Failed("the disk is too full: " + text.format(*map(format_size, (free, needed, RESERVE))))
     return missing
 
 

@@ -9,6 +9,7 @@ from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.errors import UserError
 from colonnade.model.progress import server_lines
 from colonnade.model.site import Site
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.programs.pgbackrest.keeper import NEW_ARCHIVE, OTHER_HISTORY
 from colonnade.operations.backup.listing import Backup, read_all_backups
 from colonnade.remote.connection import Remote
@@ -41,7 +42,7 @@ async def make_backups(site: Site, fleet: Fleet, log: Callable[[str], None], *, 
         if bucket and not new and journal is None:
             return
         check_result(name, new, journal, full=full)
-        log(f"{name}: done, a {new[-1].type} backup of {new[-1].size / 1e6:,.1f} MB")
+        log(f"{name}: done, a {new[-1].type} backup of {format_size(new[-1].size)}")
 
     # One after the other: each locks the server that it reads from.
     errors: list[UserError] = []

@@ -16,6 +16,7 @@ from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Server
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.steps.collect import Collected, collect_static, remove_collected
 from colonnade.operations.deploy.build import source_tree as tree
 from colonnade.operations.deploy.build import static_files as static
@@ -104,7 +105,7 @@ def require_success(app: App, server: Server, answer: Collected) -> None:
     """Raises UserError if `collect` failed or made too much. No server has lost its release by then."""
     where, printed = f"apps.{app.spec_name}.collect", answer["printed"]
     if answer["bytes"] > MOST:
-        problem = f"it made more than {MOST >> 20} MB on {server.name}, and was ended"
+        problem = f"it made more than {format_size(MOST)} on {server.name}, and was ended"
         raise UserError(where, problem, "check that it copies no uploads, sources or packages", detail=printed)
     if answer["done"]:
         return

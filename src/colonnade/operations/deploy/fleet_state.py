@@ -166,7 +166,7 @@ def from_answer(server: Server, answer: Survey) -> ServerAppState:
         answer["current"],
         {release: read("release.json", record) for release, record in answer["releases"].items()},
         tuple(
-            Slot(Generation(slot["release"], slot.get("settings", "")), slot["retired"], as_workers(slot["workers"]))
+            Slot(Generation(slot["release"], slot["settings"]), slot["retired"], as_workers(slot["workers"]))
             for slot in answer["generations"]
         ),
         as_workers(answer["processes"]),
@@ -175,10 +175,10 @@ def from_answer(server: Server, answer: Survey) -> ServerAppState:
         answer["migrating"],
         answer["python"],
         answer["machine"],
-        answer.get("live"),
-        answer.get("applied"),
-        answer.get("has_candidate", False),
-        answer.get("is_held", False),
+        answer["live"],
+        answer["applied"],
+        answer["has_candidate"],
+        answer["is_held"],
         answer["now"] - time.monotonic(),
     )
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from colonnade.model.plurals import volume
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.steps.migrate import MOST_OUTPUT, MigrationState
 
 ESCAPES = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
@@ -28,7 +28,7 @@ class MigrationOutput:
             return []
         self.shown, text = output["end"], self._unfinished + output["text"]
         if output["left_out"]:
-            text = f"{self._unfinished}\n… {volume(output['left_out'])} left out\n{output['text']}"
+            text = f"{self._unfinished}\n… {format_size(output['left_out'])} left out\n{output['text']}"
         *lines, rest = (text if answer["running"] else f"{text}\n").split("\n")
         self._unfinished = rest[-MOST_OUTPUT:]
         return [line for line in map(_visible, lines) if line]

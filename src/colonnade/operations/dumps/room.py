@@ -9,8 +9,8 @@ from typing import Any, TypeVar
 
 from colonnade.components.shared.disks import FULL
 from colonnade.errors import UserError
-from colonnade.model.plurals import volume
 from colonnade.model.site import Role
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.operations.session import Session
 from colonnade.remote.connection import Remote
@@ -41,8 +41,8 @@ class Room:
         disks, _ = await self.databases.run_on(self._measure)
         for server, disk in disks.items():
             if disk and (missing := missing_bytes(*disk, needed)):
-                lack = f"lacks {volume(missing)} for a new database of {volume(needed)}"
-                problem = lack if needed else f"has no room for the new database: {volume(disk[0])} are free"
+                lack = f"lacks {format_size(missing)} for a new database of {format_size(needed)}"
+                problem = lack if needed else f"has no room for the new database: {format_size(disk[0])} are free"
                 raise UserError(server, f"{problem}; nothing was changed", MORE_ROOM)
 
     async def watch(self, load: Coroutine[Any, Any, Loaded]) -> Loaded:

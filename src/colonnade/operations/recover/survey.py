@@ -17,6 +17,7 @@ from colonnade.errors import UserError
 from colonnade.model.postgres import Postgres
 from colonnade.model.scripts import shell_script
 from colonnade.model.step_programs import step_command
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.lib.wal import Lineage, history_name, number_of, parse_position, start_of, timeline_of
 from colonnade.onhost.steps.fetch_archived import FAILED, MISSING, fetch_archived
 from colonnade.onhost.steps.list_archived import SEARCHED, list_archived
@@ -70,8 +71,8 @@ class Survey:
             promotion = await self._plan(survivors, chosen, "")
         if promotion.backup and (needed := promotion.backup.size + WAL_ROOM) > chosen.free_bytes:
             problem = (
-                f"needs {needed / 1e9:.1f} GB for a backup beside its own data, and has "
-                f"{chosen.free_bytes / 1e9:.1f} GB free; only a backup leads to the newer commits in the archive"
+                f"needs {format_size(needed)} for a backup beside its own data, and has "
+                f"{format_size(chosen.free_bytes)} free; only a backup leads to the newer commits in the archive"
             )
             raise UserError(chosen.name, problem, f"make its disk larger; {WITHOUT_ARCHIVE}")
         return promotion

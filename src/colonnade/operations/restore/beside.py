@@ -25,7 +25,6 @@ from colonnade.remote.fleet import Fleet, open_fleet
 
 NO_COPY = "the copy could not be created"
 STOP_COPY = f"{ROOT}/beside stop"
-HAS_STOPPED = f"test -x {ROOT}/fetch-wal || journalctl -I -u colonnade-beside -q --grep 'recovery stopping'"
 
 
 async def restore_beside(session: Session, moment: datetime, skip: tuple[str, ...] = ()) -> str:
@@ -56,11 +55,6 @@ async def make_copy(session: Session, databases: Fleet, moment: datetime, skip: 
         raise with_hints(
             error, await earlier_backup_hint(replica, goal, target, skip), "colonnade backup list"
         ) from None
-    # The program of an older release takes any pause of replay for the target.
-    if (await replica.run(HAS_STOPPED)).status:
-        await replica.run(STOP_COPY)
-        problem = "replay has paused before the moment, so the copy was removed"
-        raise UserError(replica.server.name, problem, "colonnade apply, and run the command again")
     # After a failover an earlier copy is on another server, and would be read in place of this copy.
     await databases.run_on(lambda remote: remote.run(STOP_COPY), databases.remotes.keys() - {replica.server.name})
     return replica, newest

@@ -9,6 +9,7 @@ from time import time
 from colonnade.components.shared.standby_readings import BEHIND
 from colonnade.errors import UserError
 from colonnade.model.durations import describe_length
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.steps.follower import Follower
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.remote.waiting import Wait
@@ -49,7 +50,7 @@ def lacks_wal(timeline: int, position: int, follower: Follower) -> str:
     """
     if follower["timeline"] >= timeline and follower["position"] >= position:
         return ""
-    return f"lacks {max(0, position - follower['position']) / 1e6:,.0f} MB of WAL on timeline {timeline}"
+    return f"lacks {format_size(max(0, position - follower['position']), 'MB')} of WAL on timeline {timeline}"
 
 
 def require_following(partner: str, followers: Mapping[str, Follower | None]) -> dict[str, Follower]:

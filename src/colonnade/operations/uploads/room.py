@@ -14,6 +14,7 @@ from colonnade.model.app import App
 from colonnade.model.plan import Plan
 from colonnade.model.scripts import shell_script, sql_script
 from colonnade.model.site import Role, Site, apps_with_uploads
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
@@ -76,7 +77,7 @@ def require_room(site: Site, room: Mapping[str, Room]) -> None:
     if (free := room[server].free) < needed[server] * GB:
         largest = max(apps, key=lambda app: app.uploads.size if app.uploads else 0).name
         files = "uploaded files and their backups" if room[server].has_backups else "uploaded files"
-        problem = f"{files} may take {needed[server]} GB, and its disk has room for {free / GB:.1f} GB"
+        problem = f"{files} may take {needed[server]} GB, and its disk has room for {format_size(free)}"
         elsewhere = "a bucket in [backups], " if room[server].has_backups else ""
         hint = f"a larger disk, {elsewhere}or a smaller size in uploads of {largest}"
         raise UserError(server, f"{problem}; nothing was changed", hint)

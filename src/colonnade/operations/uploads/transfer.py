@@ -17,6 +17,7 @@ from colonnade.components.uploads.api import uploads_mount
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.progress import Log, TransferProgress, silent
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.steps import uploads as on_server
 from colonnade.onhost.steps.uploads import RESERVED, list_folder, list_uploads, receive_uploads, send_uploads
 from colonnade.remote.agent import COMMAND, StepFailed, agent_error, ask, payload, send
@@ -68,8 +69,8 @@ class Transfer:
         target = await self._site_listing()
         names = self._to_copy(source, target, self.app.name)
         if (size := sum(source.files[name][0] for name in names)) > target.free:
-            room = f"there is room for {target.free / 2**30:.1f} GB"
-            problem = f"{self.folder} has {size / 2**30:.1f} GB to send, and {room}"
+            room = f"there is room for {format_size(target.free)}"
+            problem = f"{self.folder} has {format_size(size)} to send, and {room}"
             raise UserError(self.app.name, problem, "a larger size in uploads, then colonnade apply")
 
         async def send_batch(batch: tuple[str, ...], archive: Path, sent: Callable[[int], None]) -> None:

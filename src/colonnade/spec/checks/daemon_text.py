@@ -9,7 +9,6 @@ from typing import Any
 from colonnade.spec.checks.problems import Problem
 from colonnade.spec.toml.positions import Keys
 
-BODY = (r"\d{1,9}\D?|\d{1,18}", "a size that nginx can count", 'write it as "200M"')
 RULES: dict[Keys, tuple[str, str, str]] = {
     ("alerts", "smtp", "host"): (
         r"(\[[^][]+\]|[^][:]+):\d+",
@@ -17,15 +16,13 @@ RULES: dict[Keys, tuple[str, str, str]] = {
         'write it as "mail.example.com:587", or "[2001:db8::25]:587"',
     ),
     ("monitor", "runbooks"): (r"(?!.*\{\{).*", "a URL without {{, which begins a template", "write { as %7B"),
-    ("web", "max_body"): BODY,
 }
 """By key: the pattern, what is expected, and what to try."""
 
 
 def problems(data: Mapping[str, Any]) -> Iterator[Problem]:
     """Yields a problem for each text that a daemon would refuse. `data` is a spec that fits the model."""
-    rules = RULES | {("apps", name, "max_body"): BODY for name in data["apps"]}
-    for keys, (pattern, expected, hint) in rules.items():
+    for keys, (pattern, expected, hint) in RULES.items():
         value: Any = data
         for key in keys:
             value = value.get(key, {})

@@ -23,11 +23,11 @@ from colonnade.spec.tables.values import (
     OPERATOR,
     PACKAGE,
     PREFIX,
-    SIZE,
     URL_FOLDER,
     URL_PATH,
     Host,
     Line,
+    MemorySize,
     Page,
     PublicKey,
     PythonVersion,
@@ -260,16 +260,14 @@ class AppTable(Table):
         le=64,
         description="The number of the app's workers on each app server. Workers answer the HTTP requests.",
     )
-    memory: str | None = Field(
+    memory: MemorySize | None = Field(
         default=None,
-        pattern=SIZE,
         examples=["512M"],
         description="The memory limit of each worker, process, job and command. The default is 80 % of the server's "
         "memory.",
     )
-    tmp_size: str | None = Field(
+    tmp_size: MemorySize | None = Field(
         default=None,
-        pattern=SIZE,
         examples=["2G"],
         description="The size of each temporary folder (`/tmp`, `/var/tmp`, `/dev/shm`, `$HOME`) of a worker, "
         "process, job or command. The default is 25 % of the server's memory.",

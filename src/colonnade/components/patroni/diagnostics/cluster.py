@@ -11,6 +11,7 @@ from colonnade.components.patroni.diagnostics.query import rows
 from colonnade.model.diagnostic import DAY, Answer, Problem
 from colonnade.model.scripts import sql_script
 from colonnade.model.site import Site
+from colonnade.onhost.lib.sizes import format_size
 
 SLOTS = sql_script("components/patroni", "idle-slots")
 # A shorter absence gives no reliable rate.
@@ -36,7 +37,7 @@ def read_slots(site: Site, answer: Answer) -> Iterable[Problem]:
         kept, idle, room = (slot[key] or 0 for key in ("kept", "idle", "room"))
         # The retained WAL has accumulated since the slot became inactive.
         days = room / (kept / idle) / DAY if idle > HOUR and kept > 0 and slot["room"] is not None else None
-        text = f"{name} has no reader and keeps {max(kept, 0) / 1e9:.1f} GB of WAL"
+        text = f"{name} has no reader and keeps {format_size(max(kept, 0))} of WAL"
         yield Problem(text, drop_slot(site, slot["slot"]), days)
 
 

@@ -6,10 +6,10 @@ from collections.abc import Iterable
 
 from colonnade.components.patroni.diagnostics.query import rows
 from colonnade.model.diagnostic import Answer, Problem
-from colonnade.model.plurals import volume
 from colonnade.model.postgres import Postgres
 from colonnade.model.scripts import shell_script, sql_script
 from colonnade.onhost.lib.copy_size import room_for_copy
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.programs.pgbackrest.sandbox import DISK
 
 DUMP_LOCKS = sql_script("components/patroni", "dump-locks")
@@ -31,7 +31,7 @@ def read_room(answer: Answer) -> Iterable[Problem]:
         return
     size, *available = map(int, answer.text.split())
     free, needed = sum(available), room_for_copy(size)
-    figures = f"a copy of the database needs {volume(needed)}, and {volume(free)} are free"
+    figures = f"a copy of the database needs {format_size(needed)}, and {format_size(free)} are free"
     hint = "a disk of three times the database's size (docs/sizing.md), or delete old data"
     grown = int(size * GROWTH)
     if free < needed:

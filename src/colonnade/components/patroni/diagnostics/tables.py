@@ -12,6 +12,7 @@ from colonnade.components.patroni.diagnostics.query import rows
 from colonnade.model.diagnostic import DAY, Answer, Problem
 from colonnade.model.scripts import sql_script
 from colonnade.model.site import Site
+from colonnade.onhost.lib.sizes import format_size
 
 INDEXES = sql_script("components/patroni", "invalid-indexes")
 # What REINDEX CONCURRENTLY leaves behind when it fails.
@@ -86,7 +87,7 @@ def read_dead_rows(site: Site, answer: Answer) -> Iterable[Problem]:
 def read_bloat(site: Site, answer: Answer) -> Iterable[Problem]:
     """Yields a problem for each table in the answer that takes much more space than its rows."""
     for row in rows(answer.text):
-        text = f"table {row['table']} takes {row['size'] / 1e9:.1f} GB for {row['needed'] / 1e9:.1f} GB of rows"
+        text = f"table {row['table']} takes {format_size(row['size'])} for {format_size(row['needed'])} of rows"
         repair = advice.on_primary(site, row["database"], f"VACUUM (FULL, ANALYZE) {row['table']}")
         yield Problem(text, f"this locks the table: {repair}")
 

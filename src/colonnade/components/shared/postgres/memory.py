@@ -11,6 +11,7 @@ from colonnade.components.shared.postgres.settings import MEMORY, settings
 from colonnade.components.shared.sizing import MB, Derived, database_memory
 from colonnade.model.layout import Layout
 from colonnade.model.site import Server, Site
+from colonnade.onhost.lib.sizes import format_size
 
 BACKEND = 2 * MB
 """What a connection takes before it sorts anything."""
@@ -22,7 +23,7 @@ AUTOVACUUM_WORKERS = 3
 def memory_parameters(layout: Layout, server: Server) -> dict[str, Derived]:
     """Derives PostgreSQL's memory parameters from the server's size, in whole MB, without the spec's settings."""
     memory, connections = database_memory(layout, server).value // MB, database_connections(layout)
-    part = f"PostgreSQL's {memory:,} MB"
+    part = f"PostgreSQL's {format_size(memory * MB, 'MB')}"
     return {
         "shared_buffers": Derived(max(128, memory // 4), f"1/4 of {part}, at least 128 MB"),
         "effective_cache_size": Derived(memory * 3 // 4, f"3/4 of {part}; an estimate that takes no memory"),

@@ -7,6 +7,7 @@ import sys
 from contextlib import suppress
 
 from colonnade.onhost.lib.files import rename
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.programs.disks.commands import run
 
 GB = 2**30
@@ -15,13 +16,12 @@ GB = 2**30
 def objection(size: int, has: int, free: int, total: int) -> str | None:
     """Returns why an image of `has` bytes cannot get `size` bytes. `free` and `total` are of the server's disk."""
     if has > size:
-        return f'the disk has {has // GB} GB and cannot shrink: set its size to "{has // GB}G" or more'
+        return f'the disk has {format_size(has)} and cannot shrink: set its size to "{has // GB}G" or more'
     # With less than a quarter free the alert DiskLow fires, and with less than a fifth old backups are deleted.
     most = max(has + free - total // 4, 0)
     if size > most:
-        return (
-            f"a quarter of the server's disk must stay free, so there is room for {most // GB} GB, not for {size // GB}"
-        )
+        room = f"{format_size(most, 'GB')}, not for {format_size(size)}"
+        return f"a quarter of the server's disk must stay free, so there is room for {room}"
     return None
 
 

@@ -11,6 +11,7 @@ from typing import TypedDict
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import text_or_empty
 from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.sizes import format_size
 
 # pg_basebackup logs "  1024/4096 kB (25%), 0/1 tablespace" once a second.
 COPIED = re.compile(r"^(\d+\.\d+) \S+ \S+ +(\d+)/(\d+) kB", re.MULTILINE)
@@ -41,7 +42,7 @@ def progress(site: str, data: str) -> str:
         return f"waits until the primary has verified its pages, at {now}"
     if pid := processes.get("pg_rewind"):
         done = re.search(r"rchar: (\d+)", text_or_empty(f"/proc/{pid}/io"))
-        return f"rewinds: {int(done[1]) // 10**6} MB read" if done else ""
+        return f"rewinds: {format_size(int(done[1]), 'MB')} read" if done else ""
     replay = re.search(rf"postgres: {site}: startup recovering (\w+)", commands)
     return f"replays WAL: {replay[1]}" if replay and "\nstarting" in text_or_empty(f"{data}/postmaster.pid") else ""
 
@@ -53,7 +54,7 @@ def copied(journal: str, now: str) -> str:
     if not lines or lines[-1][1] >= lines[-1][2]:
         return f"waits for the disk, at {now}"
     (began, at_first, _), (moment, done, total) = lines[0], lines[-1]
-    amount = f"{done // 1000} of {total // 1000} MB"
+    amount = f"{format_size(done << 10, 'MB')} of {format_size(total << 10, 'MB')}"
     if done <= at_first:
         return amount
     left = (total - done) * (moment - began) / (done - at_first)

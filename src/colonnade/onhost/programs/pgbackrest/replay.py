@@ -17,6 +17,7 @@ from contextlib import suppress
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 from colonnade.onhost.lib.repository import repeat_throttled
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.lib.standby_paths import STANDS_BY
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.lib.wal import format_position, number_of, parse_history, segment_at
@@ -137,7 +138,7 @@ def replay_activity(postmaster: int) -> str:
         if ": startup" in title or ": checkpointer" in title:
             segments += "".join(re.findall(r" [0-9A-F]{24}", title))
             size += sum(map(int, re.findall(r"(?m)^[rw]char: (\d+)", read_process(process, "io"))))
-    return f"replays WAL{segments}, {size // 1_000_000} MB read and written"
+    return f"replays WAL{segments}, {format_size(size, 'MB')} read and written"
 
 
 def read_process(process: int | str, name: str) -> str:

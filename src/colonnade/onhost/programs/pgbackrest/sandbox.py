@@ -17,6 +17,7 @@ from colonnade.onhost.lib.copy_size import room_for_copy
 from colonnade.onhost.lib.files import exclusive
 from colonnade.onhost.lib.own_files import beside_launcher, launcher
 from colonnade.onhost.lib.postgres import psql
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.lib.slices import IN_BACKGROUND
 from colonnade.onhost.lib.transient_units import start_timer, unit_command
 from colonnade.onhost.lib.users import AS_POSTGRES
@@ -107,7 +108,7 @@ class Copy(Replay):
         size = int(output("du", "-sB1", self.settings["data"], check=False).partition("\t")[0] or 0)
         disk = os.statvfs(DISK)
         if (free := disk.f_bavail * disk.f_frsize) < (needed := room_for_copy(size)):
-            sys.exit(f"the copy needs {needed // 1_000_000} MB, and {free // 1_000_000} MB are free")
+            sys.exit(f"the copy needs {format_size(needed)}, and {format_size(free)} are free")
         call("install", "-d", "-o", "postgres", "-g", "postgres", "-m", "700", self.folder, self.spool)
         # With archiving on, the copy would write its own WAL into the site's archive. A restore empties its spool.
         paths = (f"--pg1-path={self.folder}", f"--spool-path={self.spool}", f"--lock-path={self.spool}")

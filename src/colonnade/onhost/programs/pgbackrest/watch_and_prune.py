@@ -25,6 +25,7 @@ from colonnade.onhost.lib.files import free_bytes, remove
 from colonnade.onhost.lib.metrics import Sample, write_metrics
 from colonnade.onhost.lib.own_files import read_settings
 from colonnade.onhost.lib.repository import run_pgbackrest
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.lib.wal import number_of, timeline_of
 from colonnade.onhost.lib.wal_archive import WalArchive, folder_of, position_of
 from colonnade.onhost.programs.pgbackrest.keeper import (
@@ -250,7 +251,7 @@ def room_for_backup(pgbackrest: Backups, folder: str, needed: int) -> str | None
         print("<4>older backups are deleted to make room for a new one")
     if free_bytes(folder) >= needed:
         return None
-    sizes = f"it may need {needed / 1e6:,.0f} MB, and {free_bytes(folder) / 1e6:,.0f} MB are free"
+    sizes = f"it may need {format_size(needed)}, and {format_size(free_bytes(folder))} are free"
     if size_of_copies(folder):
         return f"there is no room for a backup beside the copy of the database: {sizes}; colonnade restore --end-beside"
     return f"there is no room for another backup: {sizes}; make the disk larger, or write backups to a bucket"

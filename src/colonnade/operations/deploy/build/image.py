@@ -10,6 +10,7 @@ from colonnade.components.app.api import ROOT, RUNTIME, WRITABLE
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.container_image import BUSYBOX, ENTER, RUN, SHELL, ContainerImage
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.operations.deploy.build import image_files
 from colonnade.operations.deploy.build.archive import Member
 from colonnade.operations.deploy.build.build_or_pull import build_or_pull
@@ -43,8 +44,8 @@ def build_image(
         hint = "add **/.colonnade and **/*.secrets.age to the .dockerignore of its build"
         log(f"warning: {app.name}: the image has colonnade's own files, such as /{own}; servers get none ({hint})")
     config = ImageConfig.read(document, image.entrypoint)
-    size = sum(path.stat().st_size for path in files.iterdir()) / 1e6
-    log(f"{app.name}: image of {size:.0f} MB, {perf_counter() - began:.1f} s")
+    size = sum(path.stat().st_size for path in files.iterdir())
+    log(f"{app.name}: image of {format_size(size)}, {perf_counter() - began:.1f} s")
     check_program(app, config, tree, where)
     report_local_files(app, cache, log, config.folder)
     for warning in warnings(app, config, tree):

@@ -10,6 +10,7 @@ from posixpath import join, normpath
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.plurals import first_few
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.operations.deploy.build.image_start import PATH, ImageConfig, small_text
 from colonnade.operations.deploy.build.image_tree import ImageTree
 from colonnade.operations.deploy.build.private_files import is_private_file, is_private_folder
@@ -39,7 +40,7 @@ def size_warning(size: int) -> str | None:
     if size <= LARGE:
         return None
     hint = "a slim base, and a last stage without compilers, make it smaller"
-    return f"the image's layers have {size / 1e9:.1f} GB, which takes minutes to send ({hint})"
+    return f"the image's layers have {format_size(size)}, which takes minutes to send ({hint})"
 
 
 def check_program(app: App, config: ImageConfig, tree: ImageTree, where: str) -> None:

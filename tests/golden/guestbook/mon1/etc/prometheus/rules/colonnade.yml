@@ -1449,9 +1449,9 @@ groups:
       tier: database
     annotations:
       summary: the storage of the backups on {{ $labels.server }} does not answer
-      description: While no storage answers, new commits wait on the primary, 3.2 GB at most. The database can be restored
-        to any moment until {{ with query "max(last_over_time(colonnade_backup_archived_timestamp_seconds[1d]))" }}{{ . |
-        first | value | humanizeTimestamp }}{{ end }}.
+      description: While no storage answers, new commits wait on the primary, 3 GB at most. The database can be restored to
+        any moment until {{ with query "max(last_over_time(colonnade_backup_archived_timestamp_seconds[1d]))" }}{{ . | first
+        | value | humanizeTimestamp }}{{ end }}.
       runbook_url: docs/runbooks/BackupStorageDown.md
       steps: 'Look at:
 
