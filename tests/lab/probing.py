@@ -33,7 +33,8 @@ def add_probe(site: LabSite) -> None:
 @contextmanager
 def alone() -> Iterator[tuple[str, int]]:
     """The address of the probe app, as its author would run it."""
-    server = uvicorn.Server(uvicorn.Config(probe_app.probe, lifespan="off", log_level="error", proxy_headers=False))
+    config = uvicorn.Config(probe_app.probe, http="h11", lifespan="off", log_level="error", proxy_headers=False)
+    server = uvicorn.Server(config)
     with socket.create_server(("127.0.0.1", 0)) as listener:
         thread = threading.Thread(target=server.run, args=([listener],))
         thread.start()

@@ -45,6 +45,7 @@ def server(app: ASGIApp, hub: LiveUpdates, **options: object) -> Server:
     config = uvicorn.Config(
         app,
         lifespan="off",
+        http="h11",
         ws="none",
         access_log=False,
         log_level="warning",

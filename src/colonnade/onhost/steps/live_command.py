@@ -17,7 +17,7 @@ class Reserve(TypedDict):
     """How a command reaches the reserved connections to the database, if the app has used up its own."""
 
     choose_role: str
-    """The program that says whether it has. An older `apply` has not installed it."""
+    """The program that says whether it has."""
     variables: str
 
 

@@ -16,7 +16,7 @@ class Holder(TypedDict):
     """Whether this request has the lock."""
     holder: str
     previous: NotRequired[str]
-    """Who had the lock before this request got it; empty after a boot. A deploy key's older code does not say."""
+    """Who had the lock before this request got it; empty after a boot."""
 
 
 def hold_lock(holder: str, wait: float) -> Iterator[Holder]:

@@ -74,7 +74,7 @@ def test_the_server_sees_a_proper_request() -> None:
         (UNAVAILABLE, "503"),
         (None, "closed without an answer"),
         (Last(OK[:-1]), "closed without an answer"),
-        (b"?!\r\n\r\n", "not HTTP: b'?!\\r\\n'"),
+        (b"?!\r\n\r\n", "not HTTP: b'?!\\r\\n\\r\\n'"),
     ],
     ids=["503", "closed", "cut", "not HTTP"],
 )
