@@ -34,14 +34,23 @@ with waiting.waiting_for(report, "a", "the migration") as wait:
     print("web: first result")
 print("web: second result")
 """
+SILENT_COMMAND = """
+from colonnade.cli.output import live_area
+
+live_area.QUIET_SECONDS = 0
+with live_area.shown_at_work("init"):
+    for timer in live_area._at_work:
+        timer.join()
+    print("result")
+"""
 
 
-def in_terminal(stdout: int | None = None) -> tuple[str, bytes]:
+def in_terminal(stdout: int | None = None, program: str = COMMAND) -> tuple[str, bytes]:
     """Returns all that a terminal of 80 columns has got, and standard output if that is a pipe."""
     screen, terminal = pty.openpty()
     environment = {**os.environ, "TERM": "xterm", "COLUMNS": "80"}
     environment.pop("CI", None)
-    command = [sys.executable, "-c", COMMAND]
+    command = [sys.executable, "-c", program]
     with subprocess.Popen(command, stdout=stdout or terminal, stderr=terminal, env=environment) as process:
         os.close(terminal)
         received = b""
@@ -80,3 +89,8 @@ def test_a_pipe_gets_the_results_while_the_terminal_shows_a_wait():
     received, piped = in_terminal(subprocess.PIPE)
     assert piped == b"web: first result\nweb: second result\n"
     assert left_on_screen(received) == ["sent: a 1.0 MB", "[a] remark"]
+
+
+def test_a_silent_command_shows_that_it_works_but_not_over_a_pager() -> None:
+    assert "init: working, " in in_terminal(program=SILENT_COMMAND)[0]
+    assert in_terminal(subprocess.PIPE, SILENT_COMMAND) == ("", b"result\n")

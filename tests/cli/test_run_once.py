@@ -20,7 +20,7 @@ def test_the_unit_has_the_limit_and_a_run_that_ends_at_it_says_so(status, second
     # A command that is bound to a release no longer names its job.
     bound = replace(job_command(app, "tidy"), job=None)
     monkeypatch.setattr(run_in_app, "in_live_generation", AsyncMock(return_value=bound))
-    monkeypatch.setattr(run_in_app, "run_in_terminal", run := AsyncMock(return_value=status))
+    monkeypatch.setattr(run_in_app, "attach", run := AsyncMock(return_value=status))
     monkeypatch.setattr(run_in_app, "monotonic", iter((0, seconds)).__next__)
     assert asyncio.run(run_in_app._run_attached(remote, app, job_command(app, "tidy"))) == status
     assert "--property=RuntimeMaxSec=600" in run.call_args.args[1]

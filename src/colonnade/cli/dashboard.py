@@ -17,6 +17,7 @@ import uvicorn
 from colonnade.cli.common.given_options import completion
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.session import Session, log, open_session
+from colonnade.cli.output.live_area import end_at_work
 from colonnade.components import discover
 from colonnade.components.pgbackrest.api import one_server_warning
 from colonnade.model.outline import make_outline
@@ -57,6 +58,7 @@ async def _serve(session: Session, port: int, browser: bool) -> None:
         hosts = (at, f"localhost:{at.partition(':')[2]}")
         web = server(application(hub, token, hosts), hub)
         url = f"http://{at}/{token}/"
+        end_at_work()
         print(url, flush=True)
         log("press Ctrl-C to stop")
         with _open_browser(session.loaded.state, url) if browser else nullcontext():

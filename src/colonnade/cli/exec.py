@@ -12,6 +12,7 @@ from typing import Annotated
 import typer
 
 from colonnade.cli.common.app_option import selected_apps
+from colonnade.cli.common.attach import attach
 from colonnade.cli.common.developer import own_developer
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.recorded_commands import client_name
@@ -25,7 +26,7 @@ from colonnade.operations import detached
 from colonnade.operations.deploy.developer import DeveloperKey
 from colonnade.operations.deploy.developer_exec import chosen_server, exec_line
 from colonnade.operations.deploy.run_command import in_release
-from colonnade.remote.terminal import on_terminal, run_in_terminal
+from colonnade.remote.terminal import on_terminal
 
 CommandArgument = Annotated[list[str] | None, typer.Argument(help="The command, after --", show_default=False)]
 DetachOption = Annotated[
@@ -66,8 +67,7 @@ def execute(
 async def _run_as_developer(developer: DeveloperKey, app: App, on: str | None, words: list[str]) -> int:
     """Runs the command with the developer's terminal if there is one, and returns its exit status."""
     async with chosen_server(developer, app, on) as remote:
-        log(f"on {remote.server.name}")
-        return await run_in_terminal(remote, exec_line(words, terminal=on_terminal()), terminal=on_terminal())
+        return await attach(remote, exec_line(words, terminal=on_terminal()))
 
 
 def _detach(session: Session | DeveloperKey, app: str | None, on: str | None, words: list[str]) -> int:

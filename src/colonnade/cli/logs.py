@@ -22,6 +22,7 @@ from colonnade.cli.common.given_options import completion
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.cli.common.typed_time import parse_moment
+from colonnade.cli.output.live_area import end_at_work
 from colonnade.cli.output.logs import Writer, writer
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role, Site
@@ -135,6 +136,7 @@ def logs(
     async def print_logs() -> None:
         grouping = Grouping()
         has_printed = await _print_past(site, query, grouping, is_shown, write, lines)
+        end_at_work()
         if follow:
             await _follow(site, query, grouping, is_shown, write)
         elif len(query.failures) == len(readers):
@@ -186,10 +188,11 @@ async def _print_past(
                 grouping.add(line)
             kept += filter(is_shown, grouping.take_settled(read_until))
             has_printed = has_printed or bool(kept)
-            if lines is None or read_until == math.inf:
+            if kept and (lines is None or read_until == math.inf):
+                end_at_work()
                 write(last_entries(kept, lines), lines)
                 kept = []
-            elif len(kept) > 2 * lines:
+            elif lines is not None and len(kept) > 2 * lines:
                 kept = [*last_entries(kept, lines)]
     return has_printed
 

@@ -12,7 +12,7 @@ import re
 import sys
 import warnings
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from functools import cache, partial
 from importlib import import_module
 from pathlib import Path
@@ -167,7 +167,13 @@ def main() -> None:
     _connect_warnings()
     if connects(sys.argv[1:]):
         _guard_site()
-    _exit(_run_with_event(name))
+    # Here, not above: as in _connect_warnings.
+    from colonnade.cli.output.live_area import shown_at_work
+
+    command, may = find_command(sys.argv[1:])
+    with nullcontext() if May.PROMPT in may else shown_at_work(command):
+        code = _run_with_event(name)
+    _exit(code)
 
 
 def _run_with_event(verb: str) -> int:

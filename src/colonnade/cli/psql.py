@@ -10,6 +10,7 @@ from typing import Annotated
 import typer
 
 from colonnade.cli.common.app_option import AppOption, selected_app
+from colonnade.cli.common.attach import attach
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.components.pgbackrest.api import COPY_SOCKETS
@@ -18,7 +19,6 @@ from colonnade.model.site import Role
 from colonnade.operations.database_servers import find_primary, find_replica
 from colonnade.operations.restore.beside import find_copy
 from colonnade.remote.fleet import open_fleet
-from colonnade.remote.terminal import on_terminal, run_in_terminal
 
 IDLE_LIMIT = "idle_in_transaction_session_timeout"
 
@@ -57,5 +57,4 @@ async def _run(session: Session, command: str, *, replica: bool, beside: bool) -
             remote = await find_copy(fleet)
         else:
             remote = await (find_replica if replica else find_primary)(session, fleet)
-        log(f"on {remote.server.name}")
-        return await run_in_terminal(remote, f"cd / && {command}", terminal=on_terminal())
+        return await attach(remote, f"cd / && {command}")

@@ -25,6 +25,8 @@ class May(Flag):
     """It works on a site that runs another version of colonnade, because it upgrades the site or shows the upgrade."""
     PASS_OPTIONS = auto()
     """It runs another program, for which a `-y` would be meant."""
+    PROMPT = auto()
+    """It or sudo may ask on the terminal, so only its own waits draw there."""
 
 
 LOCAL = May(0)
@@ -33,12 +35,13 @@ ACTS = May.CONNECT | May.RECORD
 CHANGES = ACTS | May.LOCK
 
 COMMANDS = {
-    "init": LOCAL,
-    "try": LOCAL,
+    "init": May.PROMPT,
+    "try": May.PROMPT,
     "check": May.ON_STANDBY,
     "explain": LOCAL,
     "schema": LOCAL,
-    **{f"secrets {verb}": LOCAL for verb in ("set", "get", "import", "pull", "list", "unset", "merge")},
+    **{f"secrets {verb}": May.PROMPT for verb in ("set", "import")},
+    **{f"secrets {verb}": LOCAL for verb in ("get", "pull", "list", "unset", "merge")},
     **{f"secrets {verb}": LOCAL for verb in ("key", "share", "unshare", "operators")},
     "secrets accept-older": May.CONNECT | May.ON_STANDBY,
     "secrets rotate": CHANGES,
@@ -46,7 +49,7 @@ COMMANDS = {
     "operators remove": ACTS | May.ON_STANDBY,
     "plan": READS | May.ON_STANDBY | May.OTHER_VERSION,
     "apply": CHANGES | May.ON_STANDBY | May.OTHER_VERSION,
-    "scale": ACTS,
+    "scale": ACTS | May.PROMPT,
     "drain": CHANGES | May.DURING_RESTORE,
     "undrain": CHANGES | May.DURING_RESTORE,
     "patch": CHANGES | May.ON_STANDBY,
@@ -80,10 +83,10 @@ COMMANDS = {
     "delete-data": CHANGES,
     "stand-by": CHANGES | May.ON_STANDBY | May.CHANGE_ROLE,
     "take-over": CHANGES | May.ON_STANDBY | May.CHANGE_ROLE,
-    "lab up": May.RECORD,
-    **{f"lab {verb}": LOCAL for verb in ("down", "ps", "stop", "pause", "start", "cut", "heal")},
+    "lab up": May.RECORD | May.PROMPT,
+    **{f"lab {verb}": May.PROMPT for verb in ("down", "ps", "stop", "pause", "start", "cut", "heal")},
     "drill list": LOCAL,
-    "drill run": CHANGES,
+    "drill run": CHANGES | May.PROMPT,
 }
 CONNECTING_OPTIONS = {"check": ("--connect", "--live"), "backup sheet": ("--kept",)}
 

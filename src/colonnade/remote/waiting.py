@@ -6,7 +6,7 @@ import asyncio
 import re
 import weakref
 from collections import deque
-from collections.abc import Awaitable, Iterable, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from copy import copy
 from dataclasses import dataclass
@@ -15,6 +15,7 @@ from time import monotonic
 
 from colonnade.errors import UserError
 from colonnade.model.durations import describe_length
+from colonnade.model.plurals import volume
 from colonnade.model.probe import Readings
 from colonnade.model.progress import Report, WaitLine, WaitState, silent
 
@@ -26,6 +27,9 @@ REPEAT_EVERY = 60.0
 TICK = 0.2
 # A server that repeats one of its last so many texts goes in circles, and makes no progress.
 REMEMBERED = 8
+
+Count = Callable[[int], None]
+"""Takes the bytes of a piece."""
 
 # The command line sets it: any command logs in.
 on_slow_login: Report = silent
@@ -140,6 +144,20 @@ def waiting_for(report: Report, where: str, what: str) -> Iterator[Waiting]:
         ended.set()
         speaker.join()
         lines.close()
+
+
+@contextmanager
+def counting_bytes(report: Report, where: str, what: str) -> Iterator[Count]:
+    """Reports a line like `waiting for the dump, 7.3 MB so far, 5 s`. The block counts each piece."""
+    with waiting_for(report, where, what) as waiting:
+        total = 0
+
+        def count(size: int) -> None:
+            nonlocal total
+            total += size
+            waiting.what = f"{what}, {volume(total)} so far"
+
+        yield count
 
 
 def progress_of(readings: Readings) -> dict[str, str]:

@@ -13,6 +13,7 @@ from typing import Annotated
 import typer
 
 from colonnade.cli.common.app_option import selected_apps
+from colonnade.cli.common.attach import attach
 from colonnade.cli.common.completion import app_names, server_names
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.model.app import App
@@ -29,7 +30,7 @@ from colonnade.operations.deploy.run_command import (
 )
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import open_fleet
-from colonnade.remote.terminal import on_terminal, run_in_terminal
+from colonnade.remote.terminal import on_terminal
 
 AppOption = Annotated[
     str | None, typer.Option("--app", metavar="NAME", autocompletion=app_names, help="the app; default: the first one")
@@ -67,9 +68,8 @@ async def _run_attached(remote: Remote, app: App, command: Invocation) -> int:
     # A name of its own, so that exactly this one is stopped when the operator goes.
     unit = AppUnit(app.name, f"exec-{secrets.token_hex(4)}").stem
     command = await in_live_generation(remote, app, command)
-    log(f"on {remote.server.name}")
     began = monotonic()
-    status = await run_in_terminal(remote, exec_command(unit, command, terminal=terminal), terminal=terminal)
+    status = await attach(remote, exec_command(unit, command, terminal=terminal))
     # systemd stops the unit without a word.
     if status and job and monotonic() - began >= job.limit:
         log(f"{job.name} has reached its limit of {job.limit} s: raise apps.{app.spec_name}.jobs.{job.name}.limit")

@@ -16,7 +16,7 @@ from colonnade.operations.dumps.ask_database import Database, Relations, site_da
 from colonnade.operations.dumps.sources import export_command
 from colonnade.operations.dumps.table_names import TableName, find_table
 from colonnade.remote.connection import Remote
-from colonnade.remote.waiting import Wait, waiting_for
+from colonnade.remote.waiting import Count, Wait, counting_bytes
 
 CATCH_UP = 10.0
 """Seconds in which the replica must replay what the primary had written when the export began."""
@@ -33,16 +33,16 @@ MORE_LOCKS = (
 
 async def export(primary: Remote | None, replica: Remote, app: str, target: Path, log: Log) -> None:
     """Writes the target only once the dump is complete. On a site of one server, `replica` is the primary."""
-    with _written_at_once(target) as part, waiting_for(server_lines(log), app, "the dump"):
+    with _written_at_once(target) as part, counting_bytes(server_lines(log), app, "the dump") as count:
         if not primary:
             log(f"reads from {replica.server.name}, once it has heard from the primary and has all its commits")
             await _require_all_rows(replica, app)
-            await _dump(replica, app, part)
+            await _dump(replica, app, part, count)
         elif replica.server == primary.server:
-            await _dump(primary, app, part)
-        elif reason := await _try_replica(primary, replica, app, part):
+            await _dump(primary, app, part, count)
+        elif reason := await _try_replica(primary, replica, app, part, count):
             log(f"reads from the primary {primary.server.name}: {reason}")
-            await _dump(primary, app, part)
+            await _dump(primary, app, part, count)
 
 
 async def export_copy(remote: Remote, app: str, tables: Sequence[str], target: Path, log: Log) -> None:
@@ -53,8 +53,8 @@ async def export_copy(remote: Remote, app: str, tables: Sequence[str], target: P
     if chosen:
         log(f"exports {', '.join(map(str, chosen))}")
     options = ["--strict-names", *(f"--table-and-children={table.quoted}" for table in chosen)]
-    with _written_at_once(target) as part, waiting_for(server_lines(log), app, "the dump"):
-        await save_dump(remote, f"{export_command(app, COPY_SOCKETS)} {shlex.join(options)}", part)
+    with _written_at_once(target) as part, counting_bytes(server_lines(log), app, "the dump") as count:
+        await save_dump(remote, f"{export_command(app, COPY_SOCKETS)} {shlex.join(options)}", part, count)
 
 
 def copy_database(remote: Remote, name: str) -> Database:
@@ -89,7 +89,7 @@ def _written_at_once(target: Path) -> Iterator[Path]:
         part.unlink(missing_ok=True)
 
 
-async def _try_replica(primary: Remote, replica: Remote, app: str, file: Path) -> str:
+async def _try_replica(primary: Remote, replica: Remote, app: str, file: Path, count: Count) -> str:
     """Returns why the replica gave no complete dump, or nothing if the file has one."""
     database, name = site_database(primary, app), replica.server.name
     # On a replica, pg_dump leaves their contents out and succeeds.
@@ -100,7 +100,7 @@ async def _try_replica(primary: Remote, replica: Remote, app: str, file: Path) -
         while await site_database(replica, "postgres").ask(HAS_REPLAYED, position=position) != "t":
             if not await wait.pause():
                 return f"{name} lacks the newest commits"
-        await _dump(replica, app, file)
+        await _dump(replica, app, file, count)
     except UserError as error:
         # Usually a conflict with recovery: the primary has taken an exclusive lock on a table.
         return f"the export failed on {name}: {' '.join(error.detail.split()) or error.problem}"
@@ -121,13 +121,13 @@ async def _require_all_rows(replica: Remote, app: str) -> None:
         raise UserError(name, problem, hint)
 
 
-async def _dump(remote: Remote, app: str, file: Path) -> None:
-    await save_dump(remote, export_command(app), file)
+async def _dump(remote: Remote, app: str, file: Path, count: Count) -> None:
+    await save_dump(remote, export_command(app), file, count)
 
 
-async def save_dump(remote: Remote, command: str, file: Path) -> None:
+async def save_dump(remote: Remote, command: str, file: Path, count: Count = silent) -> None:
     """Writes the output of a pg_dump into the file. Raises UserError with what pg_dump says."""
-    status, errors = await remote.save(command, file, silent)
+    status, errors = await remote.save(command, file, count)
     if status:
         detail = errors.decode(errors="replace")
         hint = MORE_LOCKS if "max_locks_per_transaction" in detail else ""

@@ -16,7 +16,7 @@ from colonnade.components.shared.postgres.paths import AS_POSTGRES, IMPORT_DATAB
 from colonnade.components.shared.postgres.psql import psql, with_values
 from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.model.progress import Log, silent
+from colonnade.model.progress import Log, server_lines, silent
 from colonnade.model.scripts import shell_script
 from colonnade.operations.dumps.ask_database import old_database, site_database
 from colonnade.operations.dumps.carry_over import carry_sequences
@@ -28,6 +28,7 @@ from colonnade.operations.dumps.sources import AS_SQL, Source, with_variables
 from colonnade.operations.sequences.targets import Former
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.login import unreachable
+from colonnade.remote.waiting import Count, counting_bytes
 
 LOCALE = "SELECT datlocale FROM pg_database WHERE datname = :'app' AND datlocprovider = 'i'"
 SIZE = "SELECT pg_database_size(current_database())"
@@ -56,8 +57,9 @@ class Import:
         database = NewDatabase(primary, self.app, self.schemas, self.locale)
         await room.require(self.size)
         async with database.created():
-            loaded = await room.watch(_read(primary, self.app, self.source, "load"))
-            await room.watch(self._complete(primary, log))
+            with counting_bytes(server_lines(log), self.app.name, "the import") as count:
+                loaded = await room.watch(_read(primary, self.app, self.source, "load", count))
+                await room.watch(self._complete(primary, log))
             async with database.app_shut_out():
                 await carry_sequences(primary, self.app.name, Former.UNRELATED, log)
                 await empty_cache()
@@ -125,10 +127,10 @@ def read_command(app: App, source: Source, step: str) -> str:
     return f"{AS_POSTGRES} /bin/bash --norc -c {shlex.quote(with_variables(script))}"
 
 
-async def _read(primary: Remote, app: App, source: Source, step: str) -> Result:
+async def _read(primary: Remote, app: App, source: Source, step: str, count: Count = silent) -> Result:
     """Feeds the dump to one step of `read-dump` on the primary. Raises if the step fails."""
     pieces = unpacked(source.path) if source.path else iter(())
-    result = Result(*await primary.feed(read_command(app, source, step), source.head, pieces, silent))
+    result = Result(*await primary.feed(read_command(app, source, step), source.head, pieces, count))
     if result.status < 0:
         raise unreachable(primary.server, f"the connection was lost; {UNCHANGED}", "run the command again")
     if result.status:
