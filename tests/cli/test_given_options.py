@@ -25,6 +25,7 @@ from colonnade.cli.common.session import print_json, terminal
 from colonnade.cli.status import show
 from colonnade.model.suggested_commands import COMMAND
 from colonnade.observe.detached import DetachedCommands
+from colonnade.observe.programs import Programs
 from colonnade.observe.status import judge
 from colonnade.operations.status_report import StatusReport
 from tests.readings import all_well
@@ -122,7 +123,7 @@ def test_the_reasons_in_the_json_of_status_repeat_them(options, capsys):
     remember(["status", "-e", "lab"])
     site = example("trio")
     status = replace(judge(site, all_well(site), ()), reasons=("try: colonnade restart",))
-    show(SimpleNamespace(site=site, ca_path=Path()), StatusReport(status), "json", DetachedCommands())
+    show(SimpleNamespace(site=site, ca_path=Path()), StatusReport(status), "json", Programs(()), DetachedCommands())
     assert json.loads(capsys.readouterr().out)["reasons"] == ["try: colonnade restart -e lab"]
 
 

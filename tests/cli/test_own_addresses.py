@@ -122,6 +122,6 @@ def test_servers_that_the_lab_adds_to_an_example_get_addresses_for_examples(spec
 
     monkeypatch.setattr(scale, "_require_no_restore", no_restore)
     loaded = load(spec, "lab")
-    order = parse_order([parse_target("all=3", ["web"], loaded.listed)], {}, [], loaded.listed)
+    order = parse_order([parse_target("all=3", {"web": []}, loaded.listed)], {}, [], loaded.listed)
     scale.write_edit(loaded, scale.draft_edit(spec, loaded, order, print), Operator(), yes=True)
     assert [server.address for server in load(spec).site.servers] == ["203.0.113.2", "203.0.113.3", "203.0.113.4"]

@@ -20,7 +20,7 @@ JSON_SOURCES = {
     "patch": ["cli/output/patch.py"],
     "deploy": ["cli/deploy.py"],
     "releases": ["cli/output/releases.py"],
-    "status": ["observe/status_json.py", "cli/output/detached.py"],
+    "status": ["observe/status_json.py", "cli/output/detached.py", "cli/output/programs.py"],
     "top": ["cli/output/top.py"],
     "doctor": ["cli/output/doctor.py", "cli/output/findings.py"],
     "alerts test": ["cli/alerts.py"],

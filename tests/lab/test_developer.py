@@ -51,6 +51,7 @@ watch = 30
 drain = 3
 secrets = ["SHOP_TOKEN"]
 processes.queue = {{ command = "python3 queue_worker.py", settle = 1, drain = 600 }}
+jobs.report = {{ command = "id -un", at = "2099-01-01 12:00" }}
 deploy_keys = ["{ci}"]
 
 [apps.shop.developers]
@@ -268,6 +269,26 @@ def test_a_developer_reads_the_lines_that_an_operator_reads_for_the_app(team: Te
         assert sent.returncode == 0 and "blog" not in sent.stdout, sent
 
 
+def test_a_developer_is_on_call_for_the_app_alone(team: Team) -> None:
+    site, anna = team.site, team.anna
+    assert "the spec is valid" in anna.run("check")
+    assert anna.run("run-once", "report").splitlines()[1] == "app-shop"
+    assert ("anna", "run-once") in recorded(site)
+    status = anna.run("status")
+    assert re.search(r"shop\.workers +3 running +a, b, c .*\n +shop\.queue +3 running", status), status
+    assert re.search(r"shop\.report +waiting +a, b, c .* 2099-", status) and "blog" not in status
+    assert re.search(r"blog\.workers +3 running", site.run("status", "-e", "lab").stdout)
+    for app, host in (("shop", SHOP), ("blog", BLOG)):
+        asked(site, host, f"/page-of-{app}")
+        query = f"psql $DATABASE_URL -c 'SELECT pg_sleep(1) AS time_of_{app}'"
+        site.run("exec", "-e", "lab", "--app", app, "--", "sh", "-c", query, stdin="")
+    top = anna.run("top", "--since", "1h")
+    assert "/page-of-shop" in top and "time_of_shop" in top and "blog" not in top and "not seen" not in top
+    for count, state in ((0, "scaled to 0"), (1, "3 running")):
+        site.run("scale", "-e", "lab", f"shop.queue={count}", "--yes")
+        assert re.search(rf"shop\.queue +{state}", site.run("status", "-e", "lab").stdout)
+
+
 def test_a_command_has_the_apps_rights_and_no_more(team: Team) -> None:
     site, anna = team.site, team.anna
     script = """
@@ -294,7 +315,7 @@ def test_a_command_has_the_apps_rights_and_no_more(team: Team) -> None:
 
 def test_all_else_is_refused(team: Team) -> None:
     anna, site = team.anna, team.site
-    for verb in ("apply", "status", "psql", "events", "secrets list", "db export dump", "maintenance on"):
+    for verb in ("apply", "doctor", "psql", "events", "secrets list", "db export dump", "maintenance on"):
         assert re.fullmatch(r"error: this command needs an operator, [^.\n]*\n", anna.run(verb, status=1))
     assert "anna is not a developer of this app" in anna.run("logs", "--app", "blog", status=1)
     assert "needs an operator" in anna.run("logs", "--unit", "patroni", status=1)
@@ -370,6 +391,7 @@ def test_a_removed_developer_loses_logins_commands_and_the_lock(team: Team) -> N
     assert [line.split()[0] for line in commands_of_shop(site).splitlines()] == [f"{names[1]}.service"]
     advice = applied.partition("shop has lost the developer anna")[2]
     assert "rotate -e lab database shop --now" in advice and "SHOP_TOKEN" in advice and "blog" not in advice.lower()
+    assert "rotate -e lab all" in advice
     assert "login as deploy-shop was refused" in anna.run("exec", "--on", "c", "--", "true", status=4)
     assert "stopped by ben" in ben.run("exec", "--stop", names[1])
     assert "nothing to do" in site.run("plan", "-e", "lab", "--exit-code").stdout

@@ -10,7 +10,9 @@ from pathlib import Path
 import asyncssh
 import pytest
 
+from colonnade.design import lay_out
 from colonnade.errors import UserError
+from colonnade.model.container_image import ContainerImage
 from colonnade.model.operator_keys import OperatorKeys
 from colonnade.onhost.lib.developer_keys import unit_mark
 from colonnade.onhost.steps import removed_developers as on_server
@@ -22,7 +24,7 @@ from colonnade.operations.session import load_session
 from colonnade.spec import load
 from colonnade.spec.secrets.operator_key import create_identity
 from colonnade.spec.secrets.store import open_contents
-from tests.sites import RENTED
+from tests.sites import RENTED, VAULT
 
 KEYS = {name: asyncssh.generate_private_key("ssh-ed25519") for name in ("anna", "ben")}
 ANNA, BEN = (key.export_public_key().decode().strip() for key in KEYS.values())
@@ -105,7 +107,7 @@ def test_other_commands_need_an_operator_and_a_stranger_learns_both_ways_in(spec
     give_key(spec, "anna")
     with pytest.raises(UserError) as refusal:
         load_session(spec, None)
-    allowed = "deploy, rollback, restart, releases, logs and exec"
+    allowed = "check, deploy, rollback, restart, releases, status, top, logs, exec and run-once"
     assert str(refusal.value) == f"this command needs an operator, and the developer anna can only run {allowed}"
 
 
@@ -150,8 +152,10 @@ def test_only_the_removed_developers_commands_in_that_app_are_stopped(tmp_path: 
 
 def test_the_advice_has_the_rotations_of_that_app_alone(tmp_path: Path) -> None:
     site = load(write_spec(tmp_path, 'secrets = ["PAY", "MAIL"]', 'secrets = ["MAIL", "MAPS"]')).site
+    api, web = site.apps
+    site = replace(site, apps=(api, replace(web, image=ContainerImage(build_secrets=("NPM_TOKEN",)))))
     removed = [{"app": "web", "name": "anna", "logins": 0, "commands": []}] * 3
-    assert [*advice_lines(site, removed, ["db3"])] == [
+    assert [*advice_lines(lay_out(site, VAULT, {}), removed, ["db3"])] == [
         "warning: anna can still log in to db3: apply again when that is reachable",
         "web has lost the developer anna, who could read its secrets. To replace them:",
         "  colonnade secrets rotate database web --now",
@@ -159,8 +163,11 @@ def test_the_advice_has_the_rotations_of_that_app_alone(tmp_path: Path) -> None:
         "  colonnade secrets rotate key web --now   # logs out the visitors of web",
         "  colonnade secrets set PAY   # a new value, and then apply",
         "  colonnade secrets set MAIL   # a new value, and then apply; api has it too",
+        "  colonnade secrets set NPM_TOKEN   # a new value, and then apply",
+        "  colonnade secrets rotate all   # only this replaces the TLS key of the app's workers, "
+        "the pass for the app's health pages, the password that chooses a worker",
     ]
-    assert [*advice_lines(replace(site, apps=site.apps[:1]), removed, [])] == []
+    assert [*advice_lines(lay_out(replace(site, apps=(api,)), VAULT, {}), removed, [])] == []
 
 
 def test_a_removed_operator_who_is_a_developer_too_is_on_the_list(spec: Path, monkeypatch) -> None:

@@ -17,7 +17,7 @@ LISTED = {"lb": ("lb1", "lb2"), "app": ("app1", "app2"), "db": ("db1", "db2", "d
 SERVERS = '[servers]\nlb = { lb1 = "10.0.0.1", lb2 = "10.0.0.2" }\nweb = ["lb1"]\napp = ["lb1"]\n'
 
 
-def wanted(words: list[str], listed: Listed, apps: tuple[str, ...] = ("web",)) -> Order:
+def wanted(words: list[str], listed: Listed) -> Order:
     """As the command reads its words."""
     plain, add, remove, rest = [], {}, [], iter(words)
     for word in rest:
@@ -28,7 +28,7 @@ def wanted(words: list[str], listed: Listed, apps: tuple[str, ...] = ("web",)) -
             remove.append(next(rest))
         else:
             plain.append(word)
-    return parse_order([parse_target(word, apps, listed) for word in plain], add, remove, listed)
+    return parse_order([parse_target(word, {"web": ["tasks"]}, listed) for word in plain], add, remove, listed)
 
 
 @pytest.mark.parametrize("path", CASES, ids=lambda path: path.name.partition(".")[0])
@@ -51,6 +51,9 @@ def test_edit(path: Path) -> None:
         ("ap=3", 'did you mean "app"?'),
         ("cache=5", "cache: the spec leaves it out"),
         ("web.worker=2", 'did you mean "web.workers"?'),
+        ("web.task=0", 'did you mean "web.tasks"?'),
+        ("web.tasks=auto", "expected a number of copies from 0 to 64"),
+        ("web.workers=0", "serves nothing"),
         ("web.workers=65", "expected a number of workers from 1 to 64"),
         ("web.workers", "expected a number of workers from 1 to 64"),
         ("app --add app2=10.0.0.9", "app2: a server of this name already exists"),
@@ -66,6 +69,27 @@ def test_refused(words: str, said: str) -> None:
     assert "nothing was changed" in str(caught.value)
     assert caught.value.hint
     assert caught.value.exit_code is Exit.USAGE
+
+
+@pytest.mark.parametrize(
+    "process",
+    [
+        "processes.tasks = 'celery -A \"shop\" worker' # mail",
+        'processes = { tasks = { command = "x", count = 2 } }',
+        'processes.tasks = { command = "x", once = true }',
+        '[apps.web.processes.tasks]\ncommand = "x"',
+    ],
+)
+def test_a_process_stops_at_zero_and_starts_again(tmp_path: Path, process: str) -> None:
+    spec = tmp_path / "colonnade.toml"
+    site = 'name = "shop"\ndomain = "shop.example.com"\nservers.all.a = "203.0.113.11"'
+    spec.write_text(f'{site}\n[apps.web]\npath = "."\ncommand = "x"\n{process}\n')
+    (before,) = load(spec).site.apps[0].processes
+    for count in (0, 1):
+        spec.write_text(edited_text(spec.read_text(), wanted([f"web.tasks={count}"], {}), spec.name, {}))
+        app = load(spec).site.apps[0]
+        assert (len(app.processes), len(app.stopped)) == (count, 1 - count)
+    assert (app.processes[0].command, app.processes[0].count) == (before.command, 1)
 
 
 def test_the_highest_number_goes_first_and_the_next_one_comes() -> None:

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Annotated
 
 import typer
 
+from colonnade.cli.common.developer import own_developer
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
@@ -28,6 +30,7 @@ from colonnade.operations.deploy.build.check import check as check_app
 from colonnade.operations.deploy.build.local_databases import local_database_note
 from colonnade.operations.deploy.build.uv import UnreachableError
 from colonnade.operations.deploy.build_targets import build_targets
+from colonnade.spec import Loaded
 from colonnade.spec.checks.problems import fail_on
 from colonnade.spec.checks.unanswered import refuse_unanswered
 from colonnade.spec.secrets.store import doubtful_certificates
@@ -44,11 +47,14 @@ def check(
     live: LiveOption = False,
 ) -> None:
     """Validate the spec and its apps. Connects to the servers only with --connect or --live."""
+    if not (connect or live) and (developer := own_developer(file, environment, None, needs_code=True)):
+        _check_without_secrets(developer.loaded, developer.apps(None), output)
+        return
     session = open_session(file, environment)
     fail_on(doubtful_certificates(session.loaded, session.vault), session.loaded.positions)
     layout = session.known_design().layout
     require_distinct_ports(session.site, layout.facts)
-    check_apps(session)
+    check_apps(session.loaded, session.site.apps)
     findings = _inspect(session) if connect else None
     notes = (*session.loaded.notes, *plan_notes(session.site, session.vault), *connection_notes(layout))
     notes = (
@@ -72,6 +78,18 @@ def check(
         raise typer.Exit(Exit.FAILED)
 
 
+def _check_without_secrets(loaded: Loaded, apps: Sequence[App], output: str) -> None:
+    """Validates the spec and a developer's apps."""
+    require_distinct_ports(loaded.site, {})
+    check_apps(loaded, apps)
+    notes = (*loaded.notes, *(note for app in apps for note in build_variable_notes(app)))
+    log("note: what depends on the secrets or on the servers' sizes is left to an operator's check")
+    if output == "json":
+        print_json({**as_document(loaded.site, notes, None), "live": None})
+    else:
+        print(with_given_options(as_text(loaded.site, notes, None)))
+
+
 def _read_readiness(session: Session) -> list[Item]:
     # Here, not above: as in _inspect.
     import asyncio
@@ -89,11 +107,11 @@ def _inspect(session: Session) -> list[Finding]:
     return run_preflight(session)
 
 
-def check_apps(session: Session) -> None:
+def check_apps(loaded: Loaded, apps: Sequence[App]) -> None:
     """Raises UserError for what would fail a deploy, as far as that is known without a server."""
-    refuse_unanswered(session.loaded.path)
-    targets = build_targets(session)
-    for app in session.site.apps:
+    refuse_unanswered(loaded.path)
+    targets = build_targets(loaded)
+    for app in apps:
         try:
             for target in targets:
                 check_app(app, target, log)

@@ -137,14 +137,14 @@ def up(
         print(f"{session.site.name} has bare machines after {perf_counter() - started:.0f} s")
         log("next: colonnade apply, then colonnade deploy")
         return
-    check_apps(session)
-    targets = build_targets(session)
+    check_apps(session.loaded, session.site.apps)
+    targets = build_targets(session.loaded)
     with ThreadPoolExecutor(1) as background:
         # The bundle needs the registry and one core for a few seconds: time that the machines take to boot.
         building = background.submit(bundles, session, session.site.apps)
         session = _converge(session)
         built = building.result()
-    if build_targets(session) != targets:
+    if build_targets(session.loaded) != targets:
         # Only the machines know which Python their Debian has.
         built = bundles(session, session.site.apps)
     asyncio.run(deploy_apps(session, built))

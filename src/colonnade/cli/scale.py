@@ -21,7 +21,9 @@ from colonnade.spec.scaling import Target, parse_order, parse_target
 TargetsArgument = Annotated[
     list[str] | None,
     typer.Argument(
-        help="ROLE=N, APP.workers=N or =auto, or ROLE alone before --add", metavar="[ROLE=N]...", show_default=False
+        help="ROLE=N, APP.workers=N or =auto, APP.PROCESS=N, or ROLE alone before --add",
+        metavar="[ROLE=N]...",
+        show_default=False,
     ),
 ]
 AddOption = Annotated[
@@ -41,7 +43,7 @@ def scale(
     environment: EnvironmentOption = None,
     yes: YesOption = False,
 ) -> None:
-    """Add or remove servers or workers. Edits the spec and applies it. In the lab it creates and deletes machines."""
+    """Add or remove servers, workers or processes. Edits and applies the spec. In the lab it makes the machines."""
     loaded = load(file, environment)
     parsed = _parse_targets(loaded, targets or [], remove or [])
     check_addresses(loaded)
@@ -76,7 +78,7 @@ def _ask_with_plan(loaded: Loaded, draft: Draft) -> None:
 def _parse_targets(loaded: Loaded, words: list[str], remove: list[str]) -> list[Target]:
     if not (words or remove):
         raise UserError("", "nothing to scale", "colonnade scale app=3", exit_code=Exit.USAGE)
-    apps = [app.spec_name for app in loaded.site.apps]
+    apps = {app.spec_name: [process.name for process in (*app.processes, *app.stopped)] for app in loaded.site.apps}
     return [parse_target(word, apps, loaded.listed) for word in words]
 
 

@@ -12,13 +12,19 @@ from typing import Annotated
 
 import typer
 
+from colonnade.cli.common.completion import app_names
+from colonnade.cli.common.developer import own_developer
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
-from colonnade.cli.common.session import Session, open_session, print_json
+from colonnade.cli.common.session import open_session, print_json
 from colonnade.cli.common.typed_time import parse_time
+from colonnade.cli.output.live_area import end_at_work
 from colonnade.cli.output.top import as_document, as_lines, fitted
+from colonnade.errors import Exit, UserError
+from colonnade.model.layout import Layout
+from colonnade.model.site import Site
 from colonnade.observe.heartbeat import LiveServer, live_servers
-from colonnade.observe.top import LIVE_SECONDS
+from colonnade.observe.top import LIVE_SECONDS, Top
 from colonnade.operations.top import follow_top, look_back
 
 REFRESH_SECONDS = 5
@@ -29,9 +35,14 @@ SinceOption = Annotated[
     str | None,
     typer.Option("--since", metavar="TIME", help="look back once: 10min, 2h, 1d or a time, like 2026-11-26 06:30"),
 ]
+AppOption = Annotated[
+    str | None,
+    typer.Option("--app", metavar="NAME", autocompletion=app_names, help="for a developer of several apps: the app"),
+]
 
 
 def top(
+    app: AppOption = None,
     file: FileOption = DEFAULT_FILE,
     environment: EnvironmentOption = None,
     since: SinceOption = None,
@@ -39,27 +50,37 @@ def top(
 ) -> None:
     """Show what is slow. Paths, clients, queries, locks, connections and the load of servers, live in a terminal."""
     begin = parse_time("--since", since, datetime.now()).timestamp() if since else None
-    session = open_session(file, environment)
+    if developer := own_developer(file, environment, app):
+        layout = developer.layout_of(developer.app(app))
+    elif app:
+        raise UserError("--app", "an operator sees all apps", "leave it out", exit_code=Exit.USAGE)
+    else:
+        layout = open_session(file, environment).layout()
     if begin is None and output == "text" and sys.stdout.isatty():
         with suppress(KeyboardInterrupt):
-            asyncio.run(_live(session))
+            asyncio.run(_live(layout))
         return
-    snapshot = asyncio.run(look_back(session.layout(), time.time() - LIVE_SECONDS if begin is None else begin))
+    snapshot = asyncio.run(look_back(layout, time.time() - LIVE_SECONDS if begin is None else begin))
     if output == "json":
         # Visitors choose the paths, and some terminals obey a control character such as U+009B.
         print_json(as_document(snapshot), ensure_ascii=True)
     else:
-        print(with_given_options("\n".join(as_lines(session.site, snapshot))))
+        print(with_given_options("\n".join(as_lines(layout.site, snapshot))))
 
 
-async def _live(session: Session) -> None:
+async def _live(layout: Layout) -> None:
     """Redraws `top` until Ctrl-C. The last view stays on the screen."""
-    servers = [LiveServer(server, (), ()) for server in session.site.servers]
-    async with live_servers(servers, session.site.access):
-        async for snapshot in follow_top(session.layout(), servers, REFRESH_SECONDS):
-            lines = map(with_given_options, fitted(session.site, snapshot, shutil.get_terminal_size().lines - 1))
-            print(
-                HOME + NO_WRAP + "".join(f"{CLEAR_LINE}{line}\n" for line in lines) + WRAP + CLEAR_REST,
-                end="",
-                flush=True,
-            )
+    # A developer cannot run the heartbeat of an open connection, and logs in for each view.
+    while layout.site.access.is_granted:
+        _redraw(layout.site, await look_back(layout, time.time() - LIVE_SECONDS))
+        await asyncio.sleep(REFRESH_SECONDS)
+    servers = [LiveServer(server, (), ()) for server in layout.site.servers]
+    async with live_servers(servers, layout.site.access):
+        async for snapshot in follow_top(layout, servers, REFRESH_SECONDS):
+            _redraw(layout.site, snapshot)
+
+
+def _redraw(site: Site, snapshot: Top) -> None:
+    end_at_work()
+    lines = map(with_given_options, fitted(site, snapshot, shutil.get_terminal_size().lines - 1))
+    print(HOME + NO_WRAP + "".join(f"{CLEAR_LINE}{line}\n" for line in lines) + WRAP + CLEAR_REST, end="", flush=True)

@@ -290,6 +290,8 @@ class App:
     secret_key_length: int | None = None
     """The vault's when None."""
     processes: tuple[Process, ...] = ()
+    stopped: tuple[Process, ...] = ()
+    """The processes with `count = 0`. Servers have nothing of them."""
     restart_after_failover: bool = True
     """The default of its processes."""
     jobs: tuple[Job, ...] = ()

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from colonnade.model.operator_keys import OperatorKeys
 
-COMMANDS = ("deploy", "rollback", "restart", "releases", "logs", "exec")
+COMMANDS = ("check", "deploy", "rollback", "restart", "releases", "status", "top", "logs", "exec", "run-once")
 """The commands of colonnade that a developer can run."""
 
 

@@ -45,8 +45,7 @@ async def read_detached(fleet: Fleet, servers: Iterable[str], patience: float = 
     return DetachedCommands(commands, tuple(errors.values()))
 
 
-async def read_after_probes(site: Site, fleet: Fleet, readings: Readings) -> DetachedCommands:
-    """Asks the app servers that have answered a probe: `status` must not wait twice for a server that hangs."""
+def answering_app_servers(site: Site, readings: Readings) -> list[str]:
+    """Returns the app servers that have answered a probe: `status` must not wait twice for a server that hangs."""
     names = (server.name for server in site.with_role(Role.APP))
-    answering = [name for name in names if any(reading.status is not Status.UNKNOWN for reading in readings[name])]
-    return await read_detached(fleet, answering, site.access.patience)
+    return [name for name in names if any(reading.status is not Status.UNKNOWN for reading in readings[name])]

@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
 from contextlib import asynccontextmanager
 
+from colonnade.components.deploy_keys.api import known_secrets
 from colonnade.model.app import App
+from colonnade.model.layout import Layout
 from colonnade.model.plurals import counted
 from colonnade.model.progress import server_lines
 from colonnade.model.site import Site
@@ -16,7 +18,11 @@ from colonnade.operations.session import Session
 from colonnade.operations.site_state import SiteState
 from colonnade.remote.agent import ask
 from colonnade.remote.waiting import waiting_for
+from colonnade.spec.secrets.contents import Secret
 from colonnade.spec.secrets.operator_key import own_name
+from colonnade.spec.secrets.rotation import password_purpose
+
+SITE_PASSWORDS = {"gate": "the password that chooses a worker", "edge": "the pass for the app's health pages"}
 
 
 def servers_with_developers(site: Site, state: SiteState) -> list[str]:
@@ -50,7 +56,7 @@ async def removing_developers(session: Session, state: SiteState) -> AsyncIterat
         yield
     finally:
         removed = [entry for listed in answers.values() for entry in listed]
-        for line in advice_lines(site, removed, [*state.failures]):
+        for line in advice_lines(session.layout(), removed, [*state.failures]):
             session.log(line)
 
 
@@ -64,22 +70,32 @@ def ended_lines(answers: Mapping[str, Sequence[Removed]]) -> Iterator[str]:
                 yield f"{server}: stopped {command} of {removed['name']}"
 
 
-def advice_lines(site: Site, removed: Sequence[Removed], unreached: Sequence[str]) -> Iterator[str]:
+def advice_lines(layout: Layout, removed: Sequence[Removed], unreached: Sequence[str]) -> Iterator[str]:
     """Yields, for each app that has lost a developer, the commands that replace what a developer could read."""
-    for app in site.apps:
+    for app in layout.site.apps:
         if not (names := " and ".join(sorted({entry["name"] for entry in removed if entry["app"] == app.name}))):
             continue
         if unreached:
             yield f"warning: {names} can still log in to {', '.join(unreached)}: apply again when that is reachable"
         yield f"{app.spec_name} has lost the developer {names}, who could read its secrets. To replace them:"
-        yield from (f"  {step}" for step in _rotations(site, app))
+        yield from (f"  {step}" for step in _rotations(layout, app))
 
 
-def _rotations(site: Site, app: App) -> Iterator[str]:
-    yield f"colonnade secrets rotate database {app.spec_name} --now"
-    yield f"colonnade secrets rotate cache {app.spec_name} --now"
-    yield f"colonnade secrets rotate key {app.spec_name} --now   # logs out the visitors of {app.spec_name}"
-    for name in app.secrets:
-        others = [other.spec_name for other in site.apps if other is not app and name in other.secrets]
+def _rotations(layout: Layout, app: App) -> Iterator[str]:
+    """Yields a command for each secret that the app or its developers were given."""
+    known, own = known_secrets(layout, app), (Secret.DATABASE, Secret.CACHE, Secret.KEY)
+    for secret in own:
+        if password_purpose(secret, app.name) in known.purposes:
+            command = f"colonnade secrets rotate {secret} {app.spec_name} --now"
+            yield f"{command}   # logs out the visitors of {app.spec_name}" if secret is Secret.KEY else command
+    for name in known.names:
+        others = [it.spec_name for it in layout.site.apps if it != app and name in _secret_names(it)]
         shared = f"; {', '.join(others)} has it too" if others else ""
         yield f"colonnade secrets set {name}   # a new value, and then apply{shared}"
+    of_site = sorted(known.purposes - {password_purpose(secret, app.name) for secret in own})
+    passwords = ", ".join(SITE_PASSWORDS.get(purpose, f"the password {purpose}") for purpose in of_site)
+    yield f"colonnade secrets rotate all   # only this replaces the TLS key of the app's workers, {passwords}"
+
+
+def _secret_names(app: App) -> tuple[str, ...]:
+    return (*app.secrets, *(app.image.build_secrets if app.image else ()))

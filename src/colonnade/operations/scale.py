@@ -23,6 +23,7 @@ from colonnade.spec import atomic_files as files
 from colonnade.spec.lab_network import lab_host_numbers, lab_network
 from colonnade.spec.scaling import Order, Target, edited_text, require_enough, without_placements
 from colonnade.spec.toml.document import read_text
+from colonnade.spec.toml.positions import Keys
 
 
 @dataclass(frozen=True)
@@ -76,7 +77,7 @@ def with_fitting_workers(session: Session, targets: Iterable[Target]) -> list[Ta
 
     def counted(target: Target) -> Target:
         """Returns the target, with the fitting number of workers if it is an app without a count."""
-        if not target.app or target.count:
+        if not target.app or target.count is not None:
             return target
         workers = fitting_workers(layout, apps[target.app])
         session.log(f"{target.app}: {workers.value} workers on each app server: {workers.reason}")
@@ -115,8 +116,9 @@ def _free_example_addresses(loaded: Loaded) -> list[str]:
 
 def _file_to_edit(loaded: Loaded, order: Order) -> Path:
     """Returns the one file that sets what is to change: the spec, or the overlay of its environment."""
-    tables = [("servers", role) for role, *_ in (*order.adds, *order.removes)]
+    tables: list[Keys] = [("servers", role) for role, *_ in (*order.adds, *order.removes)]
     tables += [("apps", app) for app in order.workers]
+    tables += [("apps", app, "processes", process) for app, process in order.processes]
     names = {loaded.positions.value(table).file for table in tables} or {loaded.path.name}
     if len(names) > 1:
         raise UserError(" and ".join(sorted(names)), "would both change", "scale one role at a time")

@@ -9,15 +9,12 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from typing import Any
 
 from colonnade.components.nginx.api import ACCESS_LOG
-from colonnade.components.shared.postgres.paths import AS_POSTGRES
-from colonnade.components.shared.postgres.psql import psql
-from colonnade.components.statements.api import SAVED_STATEMENTS, STATEMENTS
+from colonnade.components.statements.api import LOCK_WAITS, QUERIES, activity_command, queries_command
 from colonnade.errors import Exit, UserError
 from colonnade.model.layout import Layout
-from colonnade.model.scripts import sql_script
 from colonnade.model.site import Role
 from colonnade.observe import prometheus
-from colonnade.observe.connections_query import TIMEOUT, read_connections
+from colonnade.observe.connections_query import read_connections
 from colonnade.observe.heartbeat import LiveServer, live_fleet
 from colonnade.observe.top import (
     LIVE_SECONDS,
@@ -71,6 +68,9 @@ async def read_top(layout: Layout, fleet: Fleet, since: float) -> Top:
 
     async def ask_one_monitor() -> Any:
         """Returns the load tables of the first monitor that answers. If none does, adds their errors to `unseen`."""
+        if layout.site.access.is_granted:
+            # The load of servers and pools is that of all apps.
+            return {}
         problems = []
         for name in fleet.reached(layout.with_role(Role.MONITOR)):
             answers, errors = await fleet.run_on(lambda remote: _load(layout, remote, since), [name])
@@ -80,9 +80,8 @@ async def read_top(layout: Layout, fleet: Fleet, since: float) -> Top:
         unseen.extend(problems)
         return {}
 
-    reader = (ACCESS_LOG.reader, ACCESS_LOG.path, f"--since=@{since}")
     logs, queries, locks, connections, load = await asyncio.gather(
-        ask_all(Role.WEB, lambda remote: ask(remote, sum_access_log, reader=reader)),
+        ask_all(Role.WEB, lambda remote: ask(remote, sum_access_log, (ACCESS_LOG.reader, ACCESS_LOG.path), since)),
         ask_all(Role.DB, lambda remote: _queries(remote, since)),
         ask_all(Role.DB, _lock_waits),
         ask_all(Role.DB, read_connections),
@@ -110,14 +109,15 @@ def _line(error: UserError) -> str:
 
 async def _queries(remote: Remote, since: float) -> Any:
     """Reads the costliest queries since `since` from a database server."""
-    command = f"{TIMEOUT} {AS_POSTGRES} {STATEMENTS} {SAVED_STATEMENTS} {since}"
-    return json.loads(await remote.require(command, "its queries cannot be read", hint="colonnade apply"))
+    moment = f"{since:.3f}"
+    return json.loads(
+        await remote.require_or_step(queries_command(moment), QUERIES, "its queries cannot be read", moment)
+    )
 
 
 async def _lock_waits(remote: Remote) -> list[LockWait]:
     """Reads the queries that wait for a lock on a database server."""
-    sql = sql_script("operations", "lock-waits").encode()
-    lines = await remote.require(f"{TIMEOUT} {psql('postgres')}", "its locks cannot be read", sql, "colonnade status")
+    lines = await remote.require_or_step(activity_command(LOCK_WAITS), LOCK_WAITS, "its locks cannot be read", "")
     return [LockWait(remote.server.name, **json.loads(line)) for line in lines.splitlines()]
 
 

@@ -206,6 +206,7 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
     tables = {"processes", "jobs", "database", "cache", "uploads", "disk", "drill", "page_cache_ignore", "developers"}
     plain = app.model_dump(exclude=converted | tables | placed | {*images.SOURCES, *images.OF_IMAGE, *images.OF_BUILD})
     code = resolve(app.path, folder)
+    processes = [_process(name, process, app) for name, process in sorted(app.processes.items())]
     return App(
         name=app.stored_as or name,
         renamed_to=None if app.stored_as in (None, name) else name,
@@ -219,7 +220,8 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
         timeout=app.timeout or timeout,
         env=tuple(sorted(app.env.items())),
         developers=tuple(Developer(*line) for line in sorted(app.developers.items())),
-        processes=tuple(_process(name, process, app) for name, process in sorted(app.processes.items())),
+        processes=tuple(process for process in processes if process.count),
+        stopped=tuple(process for process in processes if not process.count),
         jobs=tuple(
             Job(name, job.command, zoned(job.at), job.limit, replacement_times(zoned(job.at)), job.servers or ())
             for name, job in sorted(app.jobs.items())

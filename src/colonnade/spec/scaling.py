@@ -13,6 +13,7 @@ from colonnade.model.site import Role, Site
 from colonnade.spec.checks.placement import server_lists
 from colonnade.spec.checks.problems import nearest
 from colonnade.spec.toml import edit as editing
+from colonnade.spec.toml.positions import Keys
 
 ALL = "all"
 WORKERS = "workers"
@@ -26,11 +27,12 @@ Listed = Mapping[str, Sequence[str]]
 
 @dataclass(frozen=True, slots=True)
 class Target:
-    """One word of the command: `app=3`, `web.workers=4`, or `app` alone, to say what --add is for."""
+    """One word of the command: `app=3`, `web.workers=4`, `web.mail=0`, or `app` alone, to say what --add is for."""
 
     role: str = ""
     app: str = ""
     count: int | None = None
+    process: str = ""
 
 
 @dataclass(frozen=True)
@@ -42,24 +44,30 @@ class Order:
     removes: tuple[tuple[str, str], ...] = ()
     """(role, name)."""
     workers: Mapping[str, int] = field(default_factory=dict)
+    processes: Mapping[tuple[str, str], int] = field(default_factory=dict)
+    """By app and process: the copies on each of its servers."""
 
 
-def parse_target(word: str, apps: Collection[str], listed: Listed) -> Target:
-    """Parses a word such as `app=3`.
+def parse_target(word: str, apps: Mapping[str, Collection[str]], listed: Listed) -> Target:
+    """Parses a word such as `app=3`. `apps` has the processes of each app.
 
     Raises UserError with exit status 64 if it means nothing here. `APP.workers=auto` has no count yet.
     """
     name, equals, number = word.partition("=")
-    app, dot, _ = name.rpartition(".")
+    app, dot, part = name.rpartition(".")
+    names = [f"{app_name}.{known}" for app_name, processes in apps.items() for known in (WORKERS, *processes)]
+    if dot and name not in names:
+        raise _usage(word, f"expected ROLE=N, APP.{WORKERS}=N or APP.PROCESS=N", nearest(name, names))
+    if dot and part != WORKERS:
+        if not number.isdecimal() or int(number) > MOST_WORKERS:
+            raise _usage(word, f"expected a number of copies from 0 to {MOST_WORKERS}", f"{name}=1")
+        return Target(app=app, count=int(number), process=part)
     is_auto = bool(dot) and number == AUTO
     count = _count(word, number) if equals and not is_auto else None
     if not dot:
         if name not in listed:
             raise _unlisted(name, listed)
         return Target(role=name, count=count)
-    names = [f"{app_name}.{WORKERS}" for app_name in apps]
-    if name not in names:
-        raise _usage(word, f"expected ROLE=N or APP.{WORKERS}=N", nearest(name, names))
     if not is_auto and (count is None or count > MOST_WORKERS):
         raise _usage(word, f"expected a number of workers from 1 to {MOST_WORKERS}", f"{name}=4")
     return Target(app=app, count=count)
@@ -106,9 +114,9 @@ def parse_order(targets: Sequence[Target], add: Mapping[str, str], remove: Seque
         names = next_names(left or listed[target.role], more, {*taken, *(name for _, name, _ in new)})
         new += [(target.role, name, "") for name in names]
         removed += [(target.role, name) for name in highest(left, -more)]
-    return Order(
-        tuple(new), tuple(removed), {target.app: target.count for target in targets if target.app and target.count}
-    )
+    workers = {target.app: target.count for target in targets if target.app and target.count and not target.process}
+    processes = {(target.app, target.process): target.count or 0 for target in targets if target.process}
+    return Order(tuple(new), tuple(removed), workers, processes)
 
 
 def _role_of(name: str, roles: Collection[str], listed: Listed) -> str:
@@ -176,7 +184,19 @@ def edited_text(text: str, order: Order, file: str, listed: Listed) -> str:
         app_keys = ("apps", app, WORKERS)
         edited = editing.replace(text, app_keys, str(count)) or editing.add(text, app_keys, str(count))
         text = _placed(edited, file, f"apps.{app}")
+    for (app, process), count in order.processes.items():
+        text = _with_count(text, ("apps", app, "processes", process), count, file)
     return text
+
+
+def _with_count(text: str, keys: Keys, count: int, file: str) -> str:
+    """Returns the text with the count of a process. A process that is only a command becomes a table."""
+    if command := editing.string_at(text, keys):
+        edited = text if count == 1 else editing.replace(text, keys, f"{{ command = {command}, count = {count} }}")
+    else:
+        count_keys = (*keys, "count")
+        edited = editing.replace(text, count_keys, str(count)) or editing.add(text, count_keys, str(count))
+    return _placed(edited, file, ".".join(map(str, keys)))
 
 
 def without_placements(text: str, order: Order, site: Site) -> str:

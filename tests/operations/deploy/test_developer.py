@@ -122,6 +122,7 @@ OF_DEVELOPERS = [
     {"verb": "detached", "op": "list"},
     {"verb": "detached", "op": "start", "name": DETACHED, "words": ["id"], "run": RUN},
     {"verb": "detached", "op": "stop", "name": DETACHED},
+    {"verb": "status", "op": "programs", "apps": ["web"]},
     {"verb": "step", "name": "clock", "argument": ""},
     {"verb": "event", "run": RUN, "command": "exec -- sh", "client": "", "status": None, "detail": ""},
 ]
@@ -155,6 +156,8 @@ def test_a_deploy_key_of_the_same_app_gains_nothing(sent: dict[str, Any]) -> Non
         ("app1", {"verb": "restart", "op": "kill", "units": ["colonnade-web@blog.service"]}, "not a worker"),
         ("app1", {"verb": "restart", "op": "kill", "units": ["colonnade-web@*.service"]}, "is not a unit"),
         ("db1", {"verb": "restart", "op": "mark", "change": "restart"}, "cannot ask this server for 'restart'"),
+        ("app1", {"verb": "status", "op": "paths", "since": 0}, "cannot ask for 'paths'"),
+        ("db1", {"verb": "step", "name": "queries", "argument": "0 blog"}, "is not an argument"),
         ("app1", {"verb": "event", "run": RUN, "command": "apply"}, "is not a deploy"),
         ("app1", {"verb": "step", "name": "id", "argument": ""}, "cannot ask this server for 'id'"),
     ],
@@ -173,6 +176,8 @@ def test_other_requests_are_refused(server: str, sent: dict[str, Any], reason: s
         ("app1", f"colonnade-exec {RUN} --uid=root -- id", "opens no shell"),
         ("app1", f"colonnade-exec {RUN} --pipe --property=User=root -- id", "opens no shell"),
         ("app1", f"colonnade-exec {RUN} --pipe --", "expected a command"),
+        ("app1", f"colonnade-exec {RUN} --pipe --job backup", "web has no job 'backup'"),
+        ("app1", f"colonnade-exec {RUN} --pipe --job report -- id", "opens no shell"),
         ("app1", "colonnade-exec x --pipe -- id", "is not a run"),
         ("db1", f"colonnade-exec {RUN} --pipe -- psql", "cannot ask this server for 'exec'"),
         ("db1", "colonnade-logs units --unit=colonnade-web@1", "cannot read the log 'units' of this server"),
@@ -191,6 +196,16 @@ def test_other_requests_are_refused(server: str, sent: dict[str, Any], reason: s
 def test_other_command_lines_are_refused(server: str, line: str, reason: str) -> None:
     with pytest.raises(Failed, match=reason):
         checked_command_line("web", more(server), PERSON, line)
+
+
+def test_status_and_top_are_about_the_developers_app_whatever_the_request_names() -> None:
+    def arguments(server: str, op: str, **sent: Any) -> tuple[Any, ...]:
+        return call_of(server, {"verb": "status", "op": op, **sent}).args
+
+    assert arguments("app1", "programs", apps=["blog"]) == (["web"],)
+    assert arguments("web1", "results", seconds=60, health_paths={"web": "/up", "blog": ""}) == (60, {"web": "/up"})
+    reader, _ = arguments("web1", "paths", reader=["cat", "/etc/hosts"], since=5)
+    assert reader == [*more("web1")["logs"]["readers"]["access"], '--grep="app":"web"']
 
 
 def test_the_server_chooses_the_unit_of_a_command_and_records_it(monkeypatch: pytest.MonkeyPatch) -> None:

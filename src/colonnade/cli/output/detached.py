@@ -58,12 +58,12 @@ def as_documents(listed: DetachedCommands) -> list[dict[str, Any]]:
             "exit_status": command["exit_status"],
             "signal": command["signal"],
             "stopped_by": command["stopped_by"],
-            "started": _iso_time(command["started"]),
-            "ended": _iso_time(command["ended"]),
+            "started": iso_time(command["started"]),
+            "ended": iso_time(command["ended"]),
         }
         for server, command in listed.commands
     ]
 
 
-def _iso_time(seconds: float | None) -> str | None:
+def iso_time(seconds: float | None) -> str | None:
     return None if seconds is None else datetime.fromtimestamp(seconds, UTC).isoformat(timespec="seconds")

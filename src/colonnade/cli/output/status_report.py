@@ -36,7 +36,7 @@ def report_lines(site: Site, report: StatusReport) -> Iterator[str]:
 def report_document(site: Site, report: StatusReport, ca_path: str) -> dict[str, Any]:
     return {
         **as_document(site, report.status, ca_path),
-        "visitors": {app: _visitors(visitors) for app, visitors in report.visitors.items()},
+        "visitors": {app: visitors_document(visitors) for app, visitors in report.visitors.items()},
         "alerts": None if report.alerts is None else [_alert(alert) for alert in report.alerts],
     }
 
@@ -51,7 +51,7 @@ def _refusal_lines(app: str, visitors: Visitors, report: StatusReport) -> Iterat
         yield f"    {refusal}; try: {refusal.hint(app)}"
 
 
-def _visitors(visitors: Visitors) -> dict[str, Any]:
+def visitors_document(visitors: Visitors) -> dict[str, Any]:
     return {
         "seconds": visitors.recent.seconds,
         "requests": visitors.recent.requests,

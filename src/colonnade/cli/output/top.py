@@ -111,7 +111,7 @@ def _running(top: Top, rows: int | None) -> Iterator[str]:
 def _how_to_end(site: Site, top: Top) -> Iterator[str]:
     """Yields the command for the holder of a lock, or else for the longest query."""
     suspect = lock_holder(top.connections) or next(iter(running(top.connections)), None)
-    if suspect:
+    if suspect and not site.access.is_granted:
         yield f"to end {suspect.pid}: {command_to_end(site, suspect)}"
 
 

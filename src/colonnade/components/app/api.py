@@ -3,7 +3,7 @@
 from colonnade.components.app.app_servers import PYTHON, PYTHON_OF_RELEASE, command_line, executed, release_command
 from colonnade.components.app.background import process_units
 from colonnade.components.app.ending import close_connections, end_command
-from colonnade.components.app.environment import REFERENCES, SET, placeholders, unknown, variables_file
+from colonnade.components.app.environment import REFERENCES, SET, environment, placeholders, unknown, variables_file
 from colonnade.components.app.image_sandbox import MOUNT_SOCKETS, ROOT, RUNTIME, adopt_image
 from colonnade.components.app.jobs import claim_properties, run_now
 from colonnade.components.app.migration_guard import CHOOSE_ROLE
@@ -46,6 +46,7 @@ __all__ = [
     "describe_old_copy",
     "differences",
     "end_command",
+    "environment",
     "executed",
     "fingerprints",
     "index_path",

@@ -1,5 +1,11 @@
 """What other code may import of this component."""
 
-from colonnade.components.statements import SAVED_STATEMENTS, STATEMENTS
+from colonnade.components.statements.questions import (
+    CONNECTIONS,
+    LOCK_WAITS,
+    QUERIES,
+    activity_command,
+    queries_command,
+)
 
-__all__ = ["SAVED_STATEMENTS", "STATEMENTS"]
+__all__ = ["CONNECTIONS", "LOCK_WAITS", "QUERIES", "activity_command", "queries_command"]

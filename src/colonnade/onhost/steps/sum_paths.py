@@ -20,10 +20,10 @@ Sums = dict[str, list[float]]
 """For each name its requests, its server errors, their seconds, and the seconds of the slowest."""
 
 
-def sum_access_log(reader: Sequence[str]) -> dict[str, Sums]:
-    """Sums up the lines that the command `reader` prints."""
+def sum_access_log(reader: Sequence[str], since: float) -> dict[str, Sums]:
+    """Sums up the lines that the command `reader` prints from this time on."""
     os.nice(10)
-    return sum_up(logged_requests(reader))
+    return sum_up(logged_requests([*reader, f"--since=@{since}"]))
 
 
 def logged_requests(reader: Sequence[str]) -> Iterator[dict[str, Any]]:

@@ -66,8 +66,9 @@ class Answers(TypedDict):
 
 
 def read_results(seconds: int, health_paths: Mapping[str, str]) -> Results:
-    """Counts the requests of the last seconds for all apps, by this server's clock."""
-    entries = _read_log(time.time() - seconds)
+    """Counts the requests of the last seconds for these apps, by this server's clock."""
+    search = [f'--grep="app":"{app}"' for app in health_paths if len(health_paths) == 1]
+    entries = _read_log(time.time() - seconds, *search)
     return count_results(entries, time.time(), seconds, health_paths)
 
 

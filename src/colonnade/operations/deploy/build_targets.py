@@ -7,16 +7,16 @@ import platform
 from colonnade.apply.facts import known_facts
 from colonnade.model.site import Role
 from colonnade.operations.deploy.build.wheels import DEBIAN_13, Target
-from colonnade.operations.session import Session
+from colonnade.spec import Loaded
 
 
-def build_targets(session: Session) -> tuple[Target, ...]:
+def build_targets(loaded: Loaded) -> tuple[Target, ...]:
     """Returns each Python and processor that app servers have.
 
     A server that was never measured counts as Debian 13 on x86_64; a lab has this computer's processor.
     """
-    measured = known_facts(session.loaded.state, {})
-    facts = [measured[server.name] for server in session.site.with_role(Role.APP) if server.name in measured]
-    machine = platform.machine() if session.loaded.is_lab else DEBIAN_13.machine
+    measured = known_facts(loaded.state, {})
+    facts = [measured[server.name] for server in loaded.site.with_role(Role.APP) if server.name in measured]
+    machine = platform.machine() if loaded.is_lab else DEBIAN_13.machine
     targets = {Target(server.python, server.machine) for server in facts} or {Target(DEBIAN_13.python, machine)}
     return tuple(sorted(targets, key=lambda target: (target.python, target.machine)))

@@ -31,7 +31,7 @@ Deployer = Session | GrantedKey
 def bundles(deployer: Deployer, apps: Iterable[App]) -> list[tuple[App, Bundle]]:
     """Builds a release of each app. Packages stay in the user's cache."""
     log, built = deployer.operator.log, []
-    targets = build_targets(deployer) if isinstance(deployer, Session) else ()
+    targets = build_targets(deployer.loaded) if isinstance(deployer, Session) else ()
     for app in apps:
         with waiting_for(server_lines(log), app.name, "the build"):
             if isinstance(deployer, GrantedKey):

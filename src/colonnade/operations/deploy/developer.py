@@ -62,6 +62,10 @@ class DeveloperKey(GrantedKey):
         """Returns a layout with the servers and their roles, and without secrets."""
         return Layout(self.site, GrantedVault(b"", "", "", ()), {})
 
+    def layout_of(self, app: App) -> Layout:
+        """Returns such a layout whose access leads to the app's account."""
+        return replace(self.layout(), site=replace(self.site, access=self.access(app)))
+
     def apps(self, name: str | None) -> tuple[App, ...]:
         """Returns the named app, or all apps of this developer."""
         asked, developer = selected_apps(self.site, name), self.line.developer

@@ -17,7 +17,7 @@ def server_lists(site: Site) -> Iterator[tuple[Keys, tuple[str, ...]]]:
     for app in site.apps:
         keys = ("apps", app.spec_name)
         lists: dict[Keys, tuple[str, ...]] = {keys: app.servers}
-        lists |= {(*keys, "processes", process.name): process.servers for process in app.processes}
+        lists |= {(*keys, "processes", process.name): process.servers for process in (*app.processes, *app.stopped)}
         lists |= {(*keys, "jobs", job.name): job.servers for job in app.jobs}
         yield from ((table, names) for table, names in lists.items() if names)
 
@@ -45,7 +45,8 @@ def problems(site: Site) -> Iterator[Problem]:
 def app_problems(app: AppTable, keys: Keys) -> Iterator[Problem]:
     """Yields the problems of an app's process options, its disk and its `servers`."""
     for name, process in app.processes.items():
-        for key in sorted({"count", "overlap"} & process.model_fields_set) if process.once else ():
+        idle_keys = {"count", "overlap"} if process.count > 1 else {"overlap"}
+        for key in sorted(idle_keys & process.model_fields_set) if process.once else ():
             text = "has no effect with once: one instance runs in the site"
             yield Problem((*keys, "processes", name, key), text, "remove one of the two", at_key=True)
         if process.once is None and process.count > 1 and runs_schedule(name, process.command):

@@ -25,7 +25,7 @@ class ProcessTable(Table):
         examples=["celery -A shop worker"], description="The command of the process, which runs all the time."
     )
     count: int = Field(
-        default=1, ge=1, le=64, description="The number of copies of the process on each of its servers."
+        default=1, ge=0, le=64, description="The number of copies of the process on each of its servers. 0 stops it."
     )
     servers: ServerNames | None = Field(
         default=None,

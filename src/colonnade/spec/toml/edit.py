@@ -61,6 +61,13 @@ def form(text: str, keys: Keys) -> Form | None:
     return next((entry.form for entry in entries(text.encode()) if entry.keys == keys), None)
 
 
+def string_at(text: str, keys: Keys) -> str | None:
+    """Returns the string at the keys as it is written, with its quotes; None if there is no string."""
+    pairs = (e.node for e in entries(text.encode()) if e.keys == keys and e.form in (Form.LINE, Form.INLINE))
+    values = (without_comments(pair)[1] for pair in pairs)
+    return next(((value.text or b"").decode() for value in values if value.type == "string"), None)
+
+
 def remove(text: str, keys: Keys) -> str:
     """Returns the text without a pair, an item or a table that it has."""
     source = text.encode()

@@ -22,7 +22,7 @@ LOCK = "/run/colonnade.deploy-key.{app}.lock"
 LONGEST = 128 << 20
 MALFORMED = (ValueError, KeyError, TypeError, AttributeError, OverflowError, RecursionError)
 # These replace nothing in a release, and may take long.
-WITHOUT_LOCK = ("lock", "event", "pages", "detached")
+WITHOUT_LOCK = ("lock", "event", "pages", "detached", "status")
 
 
 def main(app: str, key: str = "") -> int:

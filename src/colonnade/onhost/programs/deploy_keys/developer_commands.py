@@ -1,4 +1,4 @@
-"""Runs a developer's `exec`. Only the command's words come from the developer, and they run in the app's sandbox."""
+"""Runs a developer's `exec` and `run-once`. Only the words of `exec` come from the developer, and run in a sandbox."""
 
 from __future__ import annotations
 
@@ -31,6 +31,8 @@ class Command(NamedTuple):
     words: Sequence[str]
     run: str
     """Joins the server's record of the command with the records that the developer's colonnade sends."""
+    job: str = ""
+    """For `run-once`. The granted unit then has the whole command."""
 
 
 def run_attached_command(command: Command, *, terminal: bool) -> None:
@@ -41,7 +43,7 @@ def run_attached_command(command: Command, *, terminal: bool) -> None:
         os.environ["TERM"] = "dumb"
     for number in (signal.SIGHUP, signal.SIGINT, signal.SIGQUIT, signal.SIGTERM):
         signal.signal(number, lambda received, frame: sys.exit(128 + received))
-    description = f"--description={public_words(command.words)}"
+    description = f"--description={command.job or public_words(command.words)}"
     try:
         run_attached(unit, *attached_words(unit, live["command"], live["properties"], description, terminal=terminal))
     finally:
@@ -66,6 +68,7 @@ def _prepare(command: Command) -> LiveCommand:
     app, granted, person = command.app, command.granted, command.person
     # On a full disk the journal still has the event, and the command may be the repair.
     with suppress(Failed):
-        write_event(command.run, f"exec -- {public_words(command.words)}", "", None, "", app, person.name)
+        text = f"run-once {command.job}" if command.job else f"exec -- {public_words(command.words)}"
+        write_event(command.run, text, "", None, "", app, person.name)
     properties = (*granted["properties"], unit_mark(person.key))
     return bind_to_live(app, (*granted["start"], *command.words), properties, granted["reserve"])

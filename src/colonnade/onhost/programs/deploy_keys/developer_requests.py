@@ -22,14 +22,23 @@ from colonnade.onhost.programs.deploy_keys.developer_commands import (
     run_attached_command,
     start_detached_command,
 )
-from colonnade.onhost.programs.deploy_keys.developer_logs import checked_read, print_own_lines
+from colonnade.onhost.programs.deploy_keys.developer_logs import ACCESS, checked_read, print_own_lines
 from colonnade.onhost.programs.deploy_keys.grant import DEVELOPER, DeveloperGrant, Grant, Person
-from colonnade.onhost.programs.deploy_keys.request_values import matching, printable
-from colonnade.onhost.steps import detached, generations, lock, old_copies, unfinished
+from colonnade.onhost.programs.deploy_keys.request_values import matching, number, printable
+from colonnade.onhost.steps import (
+    app_programs,
+    detached,
+    generations,
+    lock,
+    old_copies,
+    sum_paths,
+    unfinished,
+    visitor_results,
+)
 
 PROCESS = "[a-z][a-z0-9_]{0,20}"
 RUN = "[0-9a-f]{16}"
-RECORDED = "deploy|rollback|restart|exec"
+RECORDED = "deploy|rollback|restart|exec|run-once"
 MOST_UNITS = 1000
 # The documents of a deploy that say who has made the change.
 SIGNED = ("record", "intent", "line")
@@ -45,6 +54,8 @@ def checked(grant: Grant, more: DeveloperGrant, person: Person, request: Documen
             return restart_call(app, request)
         case "detached":
             return detached_call(app, more, person, request)
+        case "status":
+            return status_call(app, more, request)
         case "event":
             return deploy_requests.event_call(app, True, request, RECORDED, person.name)
         case "lock" if grant["lock"]:
@@ -61,6 +72,11 @@ def checked_command_line(app: str, more: DeveloperGrant, person: Person, line: s
             return partial(print_own_lines, checked_read(app, more["logs"], words))
         case [name, run, "--pty" | "--pipe" as streams, "--", *words] if name == EXEC:
             return partial(run_attached_command, _command(app, more, person, words, run), terminal=streams == "--pty")
+        case [name, run, "--pty" | "--pipe" as streams, "--job", job] if name == EXEC:
+            if job not in more["jobs"]:
+                raise Failed(f"{app} has no job {job!r:.80} here; an operator's apply adds a job")
+            command = Command(app, more["jobs"][job], person, (), matching(RUN, run, "a run"), job)
+            return partial(run_attached_command, command, terminal=streams == "--pty")
     raise Failed(f"this key opens no shell: the developer {person.name} works on {app} with colonnade")
 
 
@@ -76,6 +92,21 @@ def restart_call(app: str, request: Document) -> partial[Any]:
             return partial(generations.start_process, app, process, command)
         case "kill":
             return partial(old_copies.kill_units, app, [_instance(app, unit) for unit in request["units"][:MOST_UNITS]])
+    raise Failed(f"this key cannot ask for {request['op']!r:.80}")
+
+
+def status_call(app: str, more: DeveloperGrant, request: Document) -> partial[Any]:
+    """Returns the call for a question of `status` or `top`. Whatever the request names, it is about this app alone."""
+    reader = more["logs"]["readers"].get(ACCESS)
+    match request["op"]:
+        case "programs":
+            return partial(app_programs.list_programs, [app])
+        case "results" if reader:
+            health_path = printable(request["health_paths"][app])
+            return partial(visitor_results.read_results, int(number(request["seconds"], 86400)), {app: health_path})
+        case "paths" if reader:
+            since = number(request["since"], 1e10)
+            return partial(sum_paths.sum_access_log, [*reader, f'--grep="app":"{app}"'], since)
     raise Failed(f"this key cannot ask for {request['op']!r:.80}")
 
 

@@ -88,6 +88,7 @@ class DeveloperGrant(TypedDict):
     names: Mapping[str, str]
     """By the fingerprint of the developer's key."""
     exec: CommandUnit | None
+    jobs: Mapping[str, CommandUnit]
     logs: LogsGrant
     step: Scripts
 

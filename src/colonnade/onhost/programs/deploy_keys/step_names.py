@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from colonnade.onhost.steps import (
+    app_programs,
     app_survey,
     change_number,
     collect,
@@ -19,6 +20,7 @@ from colonnade.onhost.steps import (
     page_files,
     receive_layers,
     release,
+    sum_paths,
     unfinished,
     visitor_results,
 )
@@ -60,4 +62,7 @@ NAMES: dict[Callable[..., object], tuple[str, str]] = {
     old_copies.kill_units: ("restart", "kill"),
     detached.list_detached: ("detached", "list"),
     detached.stop_detached: ("detached", "stop"),
+    app_programs.list_programs: ("status", "programs"),
+    visitor_results.read_results: ("status", "results"),
+    sum_paths.sum_access_log: ("status", "paths"),
 }

@@ -1,4 +1,4 @@
-"""statements FOLDER [SINCE]: what the apps' queries have cost since a moment, in seconds since 1970, as JSON.
+"""statements FOLDER [SINCE [DATABASE]]: what the apps' queries have cost since a moment, in Unix time, as JSON.
 
 pg_stat_statements has only sums. Without SINCE this program runs on, and saves them in FOLDER each minute.
 """
@@ -27,9 +27,9 @@ COUNTERS = read_sql(__name__, "counters.sql")
 Counters = dict[str, list[Any]]
 
 
-def main(folder: str, since: str = "") -> None:
+def main(folder: str, since: str = "", database: str = "") -> None:
     if since:
-        return report(folder, since)
+        return report(folder, since, database)
     # A timer would set up the sandbox and start Python each time, for ten times the cost of the query.
     while True:
         # psql fails while PostgreSQL does not run.
@@ -51,9 +51,10 @@ def save(folder: str) -> None:
         saved[moment].unlink()
 
 
-def report(folder: str, since: str) -> None:
+def report(folder: str, since: str, database: str = "") -> None:
     """Prints the costliest queries since the last saved counters before `since`, or since the oldest ones."""
     saved, counters = saved_files(folder), read_counters(with_texts=True)
+    counters = {key: values for key, values in counters.items() if database in ("", values[2])}
     start = max((moment for moment in saved if moment <= float(since)), default=min(saved, default=None))
     # A power cut can leave a file empty.
     before = json.loads(saved[start].read_text() or "{}") if start else {}

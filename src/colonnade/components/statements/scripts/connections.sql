@@ -1,4 +1,5 @@
 -- What each connection to an app's database does: a line of JSON for each.
+-- With the name of an app, only its database counts, and no superuser: an operator's statements can hold passwords.
 SELECT
     json_build_object(
         'is_on_replica', pg_is_in_recovery(),
@@ -15,4 +16,6 @@ SELECT
 FROM pg_stat_activity AS activity
 INNER JOIN pg_roles AS login_role ON activity.usesysid = login_role.oid
 LEFT JOIN pg_stat_ssl AS tls ON activity.pid = tls.pid
-WHERE activity.backend_type = 'client backend' AND activity.datname <> 'postgres';
+WHERE
+    activity.backend_type = 'client backend' AND activity.datname <> 'postgres'
+    AND (:'app' = '' OR (activity.datname = :'app' AND NOT login_role.rolsuper));

@@ -1,0 +1,43 @@
+"""Finds the secrets that a developer can read, by noting which ones the app's variables and grants ask for."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, fields, replace
+
+from colonnade.components.app.api import environment
+from colonnade.components.deploy_keys.grant import grant
+from colonnade.model.app import App
+from colonnade.model.layout import Layout
+from colonnade.model.vault import Vault
+
+
+@dataclass(frozen=True)
+class KnownSecrets:
+    purposes: set[str] = field(default_factory=set)
+    """Of the passwords that the vault derives."""
+    names: dict[str, None] = field(default_factory=dict)
+    """Of the secrets that an operator has set, in their order."""
+
+
+@dataclass(frozen=True)
+class _NotingVault(Vault):
+    asked: KnownSecrets = field(default_factory=KnownSecrets, compare=False)
+
+    def password(self, purpose: str) -> str:
+        self.asked.purposes.add(purpose)
+        return super().password(purpose)
+
+    def value(self, name: str) -> str | None:
+        self.asked.names[name] = None
+        return super().value(name)
+
+
+def known_secrets(layout: Layout, app: App) -> KnownSecrets:
+    """Returns what the app's variables, its builds and the servers' greetings hand to a developer."""
+    vault = _NotingVault(**{it.name: getattr(layout.vault, it.name) for it in fields(Vault)})
+    noting = replace(layout, vault=vault)
+    environment(noting, app)
+    for server in layout.site.servers:
+        grant(noting, server, app)
+    vault.asked.names.update(dict.fromkeys(app.image.build_secrets if app.image else ()))
+    return vault.asked
