@@ -126,7 +126,7 @@ AREAS = {
     "browsers": Area(
         Cost(27, 11.2),
         "lab/browsers",
-        "operations/deploy/own_assets operations/deploy/hashed_files onhost/steps/page_files init/node_",
+        "operations/deploy/own_assets operations/deploy/hashed_files onhost/steps/page_files init/stacks/node_",
     ),
     "buckets": Area(
         Cost(23, 6.5),
@@ -258,7 +258,7 @@ AREAS = {
         Cost(9, 4.1),
         _in("lab", "foreign_images written_image container_engines"),
         "operations/deploy/build/container operations/deploy/build/build_ operations/deploy/build/dockerignore "
-        "init/python_image init/written_image",
+        "init/translate/python_image init/python/compiled_packages init/stacks/written_image",
     ),
     "interruptions": Area(
         Cost(5, 1.2),
@@ -323,7 +323,7 @@ AREAS = {
         _in("lab", "small_server"),
         "components/shared/sizing components/shared/postgres/memory design/limits design/memory_budget",
     ),
-    "nextjs": Area(Cost(3, 5.0), "lab/nextjs", "init/node_ init/build_variables"),
+    "nextjs": Area(Cost(3, 5.0), "lab/nextjs", "init/stacks/node_ init/build_variables"),
     "observing": Area(
         Cost(7, 1.7),
         _in("lab/observing", "app_metrics slow events forwarding") + _in("golden", "forwarding"),
@@ -393,7 +393,7 @@ AREAS = {
     "recipes-queues": Area(
         Cost(12, 7.8),
         _in("lab/queues", "libraries"),
-        "init/schedulers init/workers components/app/process_index onhost/programs/app/watch_processes "
+        "init/translate/processes components/app/process_index onhost/programs/app/watch_processes "
         "onhost/programs/app/primary_changes onhost/programs/app/replace_process onhost/programs/app/state_folder "
         "drill/checker/work drill/workload/app_work observe/stuck_work",
     ),

@@ -23,7 +23,8 @@ def write_project(folder: Path, servers: int) -> Path:
     listing.write_text("".join(f"{name} 10.0.0.{number}\n" for number, name in enumerate("abc"[:servers], 11)))
     spec = project / "colonnade.toml"
     require_command("init", str(spec), "--servers", str(listing))
-    spec.write_text(re.sub(r"(?m)^vip = .*", f'vip = "{VIP}"', spec.read_text()))
+    text = spec.read_text().replace("[apps.web]\n", '[apps.web]\nhealth = "/healthz"\n')
+    spec.write_text(f'vip = "{VIP}"\n{text}' if servers > 1 else text)
     return spec
 
 

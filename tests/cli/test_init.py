@@ -25,7 +25,7 @@ def test_the_spec_of_a_flask_app(tmp_path: Path, capsys: pytest.CaptureFixture[s
     site = load(folder / "colonnade.toml").site
     (app,) = site.apps
     assert (site.name, site.domain) == ("my-shop-2", "my-shop-2.example.com")
-    assert (app.path, app.wsgi, app.health, app.secrets) == (folder, "web:app", "/healthz", ("STRIPE_KEY",))
+    assert (app.path, app.wsgi, app.secrets) == (folder, "web:app", ("STRIPE_KEY",))
     said = capsys.readouterr().err.splitlines()
     assert said[0] == "found Flask: web:app"
     assert "note: secrets that only you have: colonnade secrets set STRIPE_KEY" in said
@@ -59,7 +59,7 @@ def test_servers_come_from_a_list(tmp_path: Path, capsys: pytest.CaptureFixture[
     site = load(tmp_path / "colonnade.toml").site
     assert {server.name: server.address for server in site.servers} == dict(map(str.split, LIST.splitlines()))
     assert site.apps[0].wsgi == "web:app"
-    assert "fill in `vip`" in capsys.readouterr().err
+    assert not site.vips and "fill in `domain` before" in capsys.readouterr().err
 
 
 def test_the_spec_of_one_server_loads(tmp_path: Path) -> None:

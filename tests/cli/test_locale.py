@@ -18,4 +18,4 @@ def test_init_and_check_work_in_an_ascii_locale(tmp_path):
         command = [Path(sys.executable).with_name("colonnade"), verb]
         done = subprocess.run(command, cwd=tmp_path, env=variables, stdin=subprocess.DEVNULL, capture_output=True)
         assert done.returncode == 0, done.stderr
-    assert 'CITY = "Zürich"'.encode() in spec.read_bytes()
+    assert "CITY=Zürich".encode() in spec.read_bytes()

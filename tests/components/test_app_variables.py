@@ -53,9 +53,8 @@ def test_a_host_of_its_own_is_its_domain() -> None:
     assert dict(environment(layout, app))["HOST"] == "o.example.com"
 
 
-def test_all_hosts_are_a_variable_only_where_env_asks_for_them() -> None:
-    """A new variable for every app would restart all workers at the first apply after an upgrade."""
-    assert "DOMAINS" not in of()
+def test_all_hosts_are_a_variable() -> None:
+    assert of()["DOMAINS"] == "trio.example.com"
     assert of(HOSTS="${DOMAINS}")["HOSTS"] == "trio.example.com"
     app = replace(APP, hosts=("o.example.com", "*.example.org"), env=(("HOSTS", "${DOMAINS}"),))
     layout = design_of(replace(example("trio"), apps=(app,))).layout

@@ -80,14 +80,13 @@ def test_commands_get_sessions_also_in_variables_that_the_spec_derives():
 @pytest.mark.parametrize(
     ("pool", "folder"), [("transaction", "/run/pgbouncer"), ("session", "/run/colonnade-endpoints")]
 )
-def test_the_socket_goes_with_the_port_and_only_to_an_app_that_asks(pool, folder):
+def test_the_socket_goes_with_the_port(pool, folder):
     layout = laid_out(env=(("DB", "${DATABASE_SOCKET_HOST}:${DATABASE_PORT}"),), pool=pool)
     (app,) = layout.site.apps
     places = {client: dict(environment(layout, app, client))["DB"] for client in (None, *Client)}
     assert places[None] == f"{folder}:{6433 if pool == 'session' else 6432}"
     assert places[Client.SESSIONS] == "/run/colonnade-endpoints:6433"
     assert places[Client.MIGRATIONS] == "127.0.0.1:6434"
-    assert "DATABASE_SOCKET_HOST" not in dict(environment(layout, app))
 
 
 def test_a_migration_and_a_trial_get_the_port_of_the_cache_in_place_of_its_socket():
@@ -97,7 +96,6 @@ def test_a_migration_and_a_trial_get_the_port_of_the_cache_in_place_of_its_socke
     assert workers["CACHE"] == f"unix://web:{password}@/run/colonnade-endpoints/cache-web/valkey.sock?db=0"
     assert dict(environment(layout, app, Client.MIGRATIONS))["CACHE"] == workers["REDIS_URL"]
     assert dict(environment(layout, app, has_socket=False))["CACHE"] == workers["REDIS_URL"]
-    assert "REDIS_SOCKET_URL" not in workers
 
 
 @pytest.mark.parametrize("reference", ["${DATABASE_SOCKET_HOST}", "${REDIS_SOCKET_URL}"])
@@ -121,3 +119,12 @@ def test_a_primary_that_can_be_fenced_takes_no_app_on_its_unix_socket():
 def test_a_database_of_the_specs_own_stays_for_commands():
     layout = laid_out(env=(("DATABASE_URL", "postgresql://elsewhere/db"),))
     assert "DATABASE_URL" not in dict(overrides(layout, layout.site.apps[0], Client.MIGRATIONS))
+
+
+def test_every_app_gets_the_sockets_that_it_can_reach():
+    layout = laid_out(env=())
+    (app,) = layout.site.apps
+    variables = dict(environment(layout, app))
+    assert (variables["DATABASE_SOCKET_HOST"][:5], variables["REDIS_SOCKET_URL"][:5]) == ("/run/", "unix:")
+    in_image = dict(environment(layout, replace(app, image=ContainerImage(dockerfile="Dockerfile"))))
+    assert (in_image["DATABASE_SOCKET_HOST"], in_image["REDIS_SOCKET_URL"]) == ("127.0.0.1", in_image["REDIS_URL"])

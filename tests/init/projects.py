@@ -14,7 +14,7 @@ from colonnade.cli.init import init
 from colonnade.spec import load
 
 NODE = {"Dockerfile": 'FROM node:24\nENV PORT=3000\nCMD ["node", "index.js"]\n'}
-PYTHON_IMAGE = {"Dockerfile": "FROM python:3.13\n"}
+PYTHON_IMAGE = {"Dockerfile": 'FROM python:3.13\nCMD ["gunicorn", "app:app"]\n'}
 FLASK = "import os\nfrom flask import Flask\napp = Flask(__name__)\n"
 
 
@@ -46,8 +46,12 @@ class Result:
 
     @property
     def risks(self) -> dict[str, str]:
-        """Of the open entries, by name."""
-        return {entry["name"]: entry["risk"] for entry in self.account if entry["state"] == "open"}
+        """Of the open entries, by name, without the question that every Procfile has."""
+        entries = (entry for entry in self.account if entry["state"] == "open" and entry["name"] != "config vars")
+        return {entry["name"]: entry["risk"] for entry in entries}
+
+    def reason(self, name: str) -> str:
+        return next(entry["reason"] for entry in self.account if entry["name"] == name)
 
     def state(self, name: str) -> str:
         (state,) = {entry["state"] for entry in self.account if entry["name"] == name}

@@ -14,7 +14,7 @@ from colonnade.cli.init import init
 from colonnade.errors import UserError
 from colonnade.spec import load
 from colonnade.spec.checks.unanswered import refuse_unanswered
-from tests.init.projects import FLASK, NODE, compose, initialised, write
+from tests.init.projects import FLASK, NODE, PYTHON_IMAGE, compose, initialised, write
 
 SEED = compose(fill={"build": ".", "command": "npm run seed"})
 DECLARED = {
@@ -36,14 +36,14 @@ DECLARED = {
     "compose.prod.yaml": "",
     "deploy/wiki.service": "",
 }
-NAMES = """COLOUR a.b API_TOKEN /srv/pictures /srv/exports /srv 3000 9229 web.made_up web mailer SPEED
+NAMES = """COLOUR a.b API_TOKEN /srv/pictures /srv/exports /srv 3000 9229 web.made_up mailer SPEED
     mailer.shm_size tool pg postgis broker Procfile app.json render.yaml compose.prod.yaml
     deploy/wiki.service Dockerfile compose.yaml"""
 
 
-@pytest.mark.parametrize("source", [{}, {"app.py": FLASK}], ids=["image", "Python"])
+@pytest.mark.parametrize("source", [{}, {"app.py": FLASK} | PYTHON_IMAGE], ids=["image", "Python"])
 def test_nothing_that_is_declared_is_missing(tmp_path: Path, source: dict[str, str]) -> None:
-    result = initialised(tmp_path, DECLARED | source)
+    result = initialised(tmp_path, DECLARED | source, "compose.yaml")
     assert set(NAMES.split()) - {entry["name"] for entry in result.account} == set()
 
 

@@ -1,4 +1,4 @@
-"""What a spec takes for granted: a login, the contents of an image, paths and addresses."""
+"""What a spec takes for granted: the contents of an image, paths and addresses."""
 
 from __future__ import annotations
 
@@ -16,8 +16,6 @@ def image(lines: str) -> Files:
 
 
 CASES: list[tuple[str, str, Files, Files]] = [
-    ("login", "exposure", NODE | {"README.md": "It has no authentication."}, NODE | {"README.md": "Authentication"}),
-    ("login", "exposure", NODE | {"config/a.yml": "enable_auth: false"}, NODE | {"config/a.yml": "enable_auth: true"}),
     ("ADMIN_PWD", "exposure", image("ENV ADMIN_PWD=admin"), image("ENV ADMIN_NAME=admin")),
     ("USE_HTTPS_ENABLED", "review", compose({"environment": ["USE_HTTPS_ENABLED=0"]}), NODE),
 ]
@@ -47,8 +45,9 @@ def test_a_connection_string_of_another_party_is_a_secret(tmp_path: Path) -> Non
 
 
 def test_variables_are_read_through_a_helper(tmp_path: Path) -> None:
-    env = initialised(tmp_path, django("DEBUG = from_env('DEBUG', '1')\nB = from_env('BROKER_URL', 'a')")).app["env"]
-    assert (env["DEBUG"], env["BROKER_URL"]) == ("0", "${REDIS_URL}")
+    settings = "DEBUG = from_env('DEBUG', '1')\nCELERY_BROKER_URL = from_env('QUEUE', 'a')"
+    env = initialised(tmp_path, django(settings)).app["env"]
+    assert (env["DEBUG"], env["QUEUE"]) == ("0", "${REDIS_URL}")
 
 
 def test_django_below_src(tmp_path: Path) -> None:

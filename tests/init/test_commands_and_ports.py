@@ -36,19 +36,10 @@ def test_an_entry_point_that_only_reads_its_arguments(tmp_path: Path, script: st
     assert ("ENTRYPOINT" in initialised(tmp_path, image).risks) == is_asked
 
 
-def test_flask_migrates_only_with_scripts(tmp_path: Path) -> None:
-    result = initialised(tmp_path, {"app.py": f"{FLASK}Migrate(app)", "requirements.txt": "psycopg"})
-    assert ("migrate" in result.app, result.risks["migrations"]) == (False, "failure")
-
-
 def test_an_image_for_development_gives_way_to_the_usual_one(tmp_path: Path) -> None:
     files = compose({"build": {"context": ".", "dockerfile": "Dockerfile.dev"}, "command": "bin/dev"})
     app = initialised(tmp_path, files | {"Dockerfile.dev": "FROM node"}).app
     assert (app["dockerfile"], app.get("command")) == ("Dockerfile", None)
-
-
-def test_celery_needs_a_queue_before_its_worker_is_known(tmp_path: Path) -> None:
-    assert initialised(tmp_path, {"app.py": f"{FLASK}import celery"}).app["cache"] == {"queue": True}
 
 
 def checked(command, **web):
@@ -66,7 +57,6 @@ def checked(command, **web):
         (checked("curl http://localhost:4000/up", ports=["80:5000"]), 5000),
         (checked("curl http://localhost:4000/up") | {"Dockerfile": "FROM a\nEXPOSE 5000"}, 5000),
         (checked("pg_isready -h db:5432"), None),
-        (checked("curl http://localhost:4000/up") | {"app.py": FLASK}, None),
     ],
 )
 def test_a_health_check_names_the_port_if_nothing_else_does(tmp_path, files, port):

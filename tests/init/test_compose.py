@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.cli.init import init
-from colonnade.init.dockerfile import container_port
+from colonnade.init.formats.dockerfile import container_port
 from colonnade.model.app import App
 from colonnade.spec import load
 
@@ -54,7 +54,7 @@ def test_a_dockerfile_alone(tmp_path: Path, capsys: pytest.CaptureFixture[str]) 
     (tmp_path / "Dockerfile").write_text(DOCKERFILE)
     app = app_of(tmp_path)
     assert app.image
-    assert (app.image.dockerfile, app.image.writable) == ("Dockerfile", ("log", "tmp"))
+    assert app.image.dockerfile == "Dockerfile"
     assert (app.port, app.health) == (3000, "/up")
     assert "found Dockerfile: Dockerfile" in capsys.readouterr().err
 
@@ -73,7 +73,6 @@ def test_a_compose_file(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> N
     assert app.uploads
     assert app.uploads.path == "/app/photos"
     assert "the site lacks the service search (compose.yaml)" in capsys.readouterr().err
-    assert "proxy (compose.yaml): replaced by the site's load balancers" in (tmp_path / "colonnade.toml").read_text()
 
 
 def test_variables_of_an_env_file(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -132,13 +131,6 @@ def test_what_has_no_place_is_named(tmp_path: Path, capsys: pytest.CaptureFixtur
     for key in ("privileged", "devices", "cap_add", "secrets"):
         assert f"web.{key} is not supported" in printed
     assert "PostgreSQL replaces db" in printed
-
-
-def test_a_python_app_needs_no_image(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    (tmp_path / "web.py").write_text("from flask import Flask\napp = Flask(__name__)\n")
-    (tmp_path / "Dockerfile").write_text("FROM python:3.13\n")
-    assert app_of(tmp_path).wsgi == "web:app"
-    assert 'write dockerfile = "Dockerfile" instead of wsgi' in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(

@@ -6,42 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.init.projects import NODE, assert_only_faulty_is_asked, compose, django, initialised
+from tests.init.projects import compose, django, initialised
 
 Files = dict[str, str]
 FIELD = {"wiki/models.py": "scan = models.FileField(upload_to='scans/%Y')"}
-
-
-def go(*modules: str) -> Files:
-    return NODE | {"go.mod": "require (\n" + "".join(f"\t{module}\n" for module in modules) + ")"}
-
-
-BOTH_DRIVERS = go("a/go-sqlite3 v1", "github.com/lib/pq v1")
-READS_URL = {"main.go": 'os.Getenv("DATABASE_URL")'}
-
-
-@pytest.mark.parametrize(
-    ("name", "risk", "faulty", "sound"),
-    [
-        ("in a file", "data loss", go("modernc.org/sqlite v1"), go("modernc.org/sqlite v1 // indirect")),
-        ("in a file", "data loss", go("github.com/mattn/go-sqlite3 v1"), BOTH_DRIVERS | READS_URL),
-        ("in a file", "data loss", BOTH_DRIVERS, BOTH_DRIVERS | READS_URL),
-        ("in a file", "data loss", go("go.etcd.io/bbolt v1"), go()),
-        (
-            "in a file",
-            "data loss",
-            NODE | {"package.json": '{"dependencies": {"better-sqlite3": "1"}}'},
-            NODE | {"package.json": '{"devDependencies": {"better-sqlite3": "1"}, "dependencies": {}}'},
-        ),
-    ],
-)
-def test_a_database_in_a_file_is_asked(tmp_path: Path, name: str, risk: str, faulty: Files, sound: Files) -> None:
-    assert_only_faulty_is_asked(tmp_path, name, risk, faulty, sound)
-
-
-def test_sqlite_is_asked_once(tmp_path: Path) -> None:
-    files = go("modernc.org/sqlite v1") | compose({"volumes": ["kept:/app/db"]})
-    assert list(initialised(tmp_path, files).risks.values()).count("data loss") == 1
 
 
 def test_the_folder_of_a_database_may_hold_other_files(tmp_path: Path) -> None:

@@ -2,13 +2,13 @@
 
 import pytest
 
-from colonnade.init.recognise import recognise
+from colonnade.cli.init import init
+from colonnade.spec import load
 from tests.init.projects import FLASK, NODE, django, flask, initialised, write
+from tests.init.test_account import answer
 
 SITE = "--bind 0.0.0.0:$PORT --keep-alive 75 --forwarded-allow-ips '*'"
-BEHIND_PROXY = {"env": {"FORWARDED_ALLOW_IPS": "*"}}
 SHOP = flask("flask\ngunicorn") | {"live.py": "from app import app as guarded"}
-ENTRY_POINT = 'FROM python:3.13\nENTRYPOINT ["/app/enter.sh"]\nCMD ["gunicorn", "-b", ":80", "live:guarded"]\n'
 
 
 @pytest.mark.parametrize(
@@ -18,22 +18,31 @@ ENTRY_POINT = 'FROM python:3.13\nENTRYPOINT ["/app/enter.sh"]\nCMD ["gunicorn", 
         ("poetry run python -m uvicorn --factory live:make --port $PORT", {"asgi": "live:make()"}),
         ("waitress-serve --port=$PORT live:guarded", {"wsgi": "live:guarded"}),
         ("uwsgi --master --http-socket :$PORT --module live:guarded", {"wsgi": "live:guarded"}),
-        ("gunicorn -k eventlet -b :80 app:app", {"command": f"gunicorn -k eventlet app:app {SITE}"}),
-        ("gunicorn app:app --threads $N", {"command": f"gunicorn app:app --threads $N {SITE}"}),
-        ("gunicorn app:app --max-requests 9", {"command": f"gunicorn app:app --max-requests 9 {SITE}"}),
-        ("ddtrace-run gunicorn app:app", {"command": "ddtrace-run gunicorn app:app", **BEHIND_PROXY}),
-        ("python mail.py & gunicorn app:app", {"command": "python mail.py & gunicorn app:app", **BEHIND_PROXY}),
-        (
-            "C=${CLASS:-gevent}; gunicorn -k $C app:app",
-            {"command": "C=${CLASS:-gevent}; gunicorn -k $C app:app", **BEHIND_PROXY},
-        ),
-        ("ROLE=web gunicorn app:app\nworker: rq worker", {"command": f"env ROLE=web gunicorn app:app {SITE}"}),
     ],
 )
-def test_a_line_becomes_keys_or_stays_a_command(tmp_path, line, keys):
+def test_a_line_that_is_understood_becomes_keys(tmp_path, line, keys):
     result = initialised(tmp_path, SHOP | {"Procfile": f"web: {line}"})
-    started = {key: result.app[key] for key in ("wsgi", "asgi", "command", "concurrency", "env") if key in result.app}
-    assert (started, result.risks) == (keys, {})
+    assert (result.app, result.risks) == ({"path": ".", **keys}, {})
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "gunicorn -k eventlet -b :$PORT app:app",
+        "gunicorn app:app --threads $N",
+        "gunicorn app:app --max-requests 9",
+        "gunicorn --chdir site app:app",
+        "gunicorn \"app:create('live', size=2)\"",
+        "ddtrace-run gunicorn app:app",
+        "env ROLE=web gunicorn app:app",
+        "python mail.py & gunicorn app:app",
+        "flask warm; gunicorn app:app",
+        "C=${CLASS:-gevent}; gunicorn -k $C app:app",
+    ],
+)
+def test_any_other_line_stays_whole(tmp_path, line):
+    result = initialised(tmp_path, SHOP | {"Procfile": f"web: {line}"})
+    assert (result.app, result.risks) == ({"path": ".", "command": line, "env": {"FORWARDED_ALLOW_IPS": "*"}}, {})
 
 
 @pytest.mark.parametrize(
@@ -41,11 +50,11 @@ def test_a_line_becomes_keys_or_stays_a_command(tmp_path, line, keys):
     [
         ({"Procfile": "web: bin/start-nginx gunicorn live:guarded"}, "web"),
         ({"Procfile": "web: flask --app live run"}, "web"),
-        ({"Procfile": "web: gunicorn -k eventlet app:app", "requirements.txt": "flask"}, "web"),
+        ({"Procfile": "web: PYTHONPATH=src gunicorn app:app"}, "web"),
         ({"Procfile": "web: gunicorn app:app", ".profile": "echo $KEY >/app/key.json"}, ".profile"),
-        ({"Dockerfile": "FROM python:3.13\nCMD python serve.py"}, "start"),
-        ({"Dockerfile": ENTRY_POINT, "enter.sh": 'if [ "$A" ]; then flask roles; fi\nexec "$@"'}, "steps of start"),
-        ({"Dockerfile": ENTRY_POINT, "enter.sh": 'export A=$(cat a)\nexec "$@"'}, "steps of start"),
+        ({"Procfile": "release: uv run -m manage migrate"}, "release"),
+        ({"Procfile": "worker: bash work.sh", "work.sh": "exec poetry run celery worker"}, "worker"),
+        ({"supervisord.conf": "[program:tasks]\ncommand=/srv/shop/venv/bin/rq worker mail"}, "tasks"),
         ({"app.py": f"{FLASK}LIVE = 'DYNO' in os.environ"}, "DYNO"),
     ],
 )
@@ -54,32 +63,36 @@ def test_what_the_site_cannot_run_blocks_the_spec(tmp_path, files, name):
     assert (result.risks[name], result.text.count("# UNANSWERED:")) == ("mismatch", 1)
 
 
-def test_an_entry_point_that_waits_and_migrates_needs_no_answer(tmp_path):
-    script = '#!/bin/sh\nuntil nc -z db 5432; do\n  echo "not yet"; sleep 1 # it\'s slow\ndone\n'
-    script += 'alembic upgrade heads\nexec "$@"'
-    result = initialised(tmp_path, SHOP | {"Dockerfile": ENTRY_POINT, "enter.sh": script})
-    assert (result.app["wsgi"], result.app["migrate"], result.risks) == ("live:guarded", "alembic upgrade heads", {})
-
-
-def test_a_yes_runs_the_entry_points_steps_before_the_first_request(tmp_path):
-    write(tmp_path, SHOP | {"Dockerfile": ENTRY_POINT, "enter.sh": 'alembic upgrade head\nflask roles\nexec "$@"'})
-    app = recognise(tmp_path)
-    (entry,) = app.account.questions
-    entry.answer(yes=True)
-    assert app.keys["migrate"] == "alembic upgrade head && flask roles"
+def test_a_migration_before_the_server_stays_and_is_asked(tmp_path):
+    result = initialised(tmp_path, SHOP | {"Procfile": "web: alembic upgrade head && gunicorn app:app"})
+    assert result.app["command"] == "alembic upgrade head && gunicorn app:app"
+    assert result.risks == {"migration of web": "failure"}
 
 
 @pytest.mark.parametrize(
     ("script", "migrate", "risks"),
     [
         ("python manage.py migrate\npython manage.py createcachetable", "./release.sh", {}),
-        ("python manage.py clearsessions", "python manage.py migrate --noinput && ./release.sh", {}),
         ("python manage.py flush", "python manage.py migrate --noinput", {"release": "destructive"}),
     ],
 )
 def test_the_script_of_release_runs(tmp_path, script, migrate, risks):
     result = initialised(tmp_path, django() | {"Procfile": "release: ./release.sh", "release.sh": script})
     assert (result.app["migrate"], result.risks) == (migrate, risks)
+
+
+def test_a_yes_replaces_the_frameworks_migration(tmp_path, monkeypatch):
+    answer(monkeypatch, yes=True)
+    init(path := write(tmp_path, django() | {"Procfile": "release: python manage.py loaddata roles"}))
+    assert load(path).site.apps[0].migrate == "python manage.py loaddata roles"
+
+
+def test_commands_start_in_the_projects_folder_as_on_the_platform(tmp_path):
+    procfile = "web: gunicorn --chdir back wiki.wsgi\ntasks: python back/manage.py qcluster"
+    app = initialised(tmp_path, django(folder="back/") | {"Procfile": procfile}).app
+    assert (app["path"], app["processes"]) == (".", {"tasks": "python back/manage.py qcluster"})
+    assert app["migrate"] == "python back/manage.py migrate --noinput"
+    assert (tmp_path / "colonnade_settings.py").is_file()
 
 
 def test_commands_that_name_the_settings_get_the_sites_part_too(tmp_path):
@@ -116,7 +129,7 @@ def test_defaults_for_a_developers_computer_are_asked(tmp_path):
 def test_requests_are_limited_but_long_polls_are_not(tmp_path):
     files = {"Procfile": "web: daphne wiki.asgi:application", "wiki/asgi.py": "", "requirements.txt": "python-socketio"}
     app = initialised(tmp_path, django() | files).app
-    assert (app["limit_requests"], app["concurrency"], app["long_requests"]) == (True, 10, ["/socket.io/"])
+    assert (app["concurrency"], app["long_requests"]) == (10, ["/socket.io/"])
 
 
 DATABASES = """
@@ -142,13 +155,12 @@ def test_the_further_databases_of_rails_become_schemas(tmp_path):
     assert "queue" in initialised(tmp_path / "sql", files | {"db/structure.sql": "SET a = 1;"}).risks
 
 
-def test_solid_queue_runs_as_a_process_and_not_in_each_worker_too(tmp_path):
-    kamal = "service: shop\nservers: {web: [192.0.2.1]}\nenv: {clear: {SOLID_QUEUE_IN_PUMA: true}}"
-    result = initialised(tmp_path, NODE | {"Gemfile": "gem 'rails'\ngem 'solid_queue'", "config/deploy.yml": kamal})
-    assert result.app["processes"] == {"solid_queue": "./bin/jobs"}
-    assert "SOLID_QUEUE_IN_PUMA" not in result.app["env"]
-    assert result.state("SOLID_QUEUE_IN_PUMA") == "left out"
-    assert "# note: SOLID_QUEUE_IN_PUMA is left out" in result.text
+@pytest.mark.parametrize(
+    ("env", "processes"), [("{}", {"solid_queue": "./bin/jobs"}), ("{SOLID_QUEUE_IN_PUMA: 1}", None)]
+)
+def test_solid_queue_runs_as_a_process_unless_the_workers_run_it(tmp_path, env, processes):
+    files = {"Gemfile": "gem 'rails'\ngem 'solid_queue'", "config/deploy.yml": f"env: {{clear: {env}}}"}
+    assert initialised(tmp_path, NODE | files).app.get("processes") == processes
 
 
 @pytest.mark.parametrize(
@@ -161,15 +173,6 @@ def test_solid_queue_runs_as_a_process_and_not_in_each_worker_too(tmp_path):
 )
 def test_a_release_step_that_nothing_waits_for_blocks_the_spec(tmp_path, line, risks):
     assert initialised(tmp_path, SHOP | {"Procfile": f"web: gunicorn app:app\nrelease: {line}"}).risks == risks
-
-
-@pytest.mark.parametrize("end", ["", " &"])
-def test_a_yes_runs_the_release_steps_in_turn(tmp_path, end):
-    write(tmp_path, SHOP | {"Procfile": f"web: gunicorn app:app\nrelease: flask db upgrade & flask warm{end}"})
-    app = recognise(tmp_path)
-    (entry,) = app.account.questions
-    entry.answer(yes=True)
-    assert app.keys["migrate"] == "flask db upgrade && flask warm"
 
 
 def test_the_step_for_a_new_heroku_app_is_named(tmp_path):

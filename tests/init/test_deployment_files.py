@@ -8,9 +8,7 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.spec import load
-from tests.init.projects import FLASK, NODE, PYTHON_IMAGE, compose, django, initialised
-
-DATABASE = {"limit_requests": True, "watch": 30, "database": {"pool": "session", "locale": "en-US"}}
+from tests.init.projects import FLASK, NODE, compose, django, initialised
 
 STAGES = "FROM node:24 AS dev\nFROM dev AS prod\nEXPOSE 3000\nFROM dev AS debug\nEXPOSE 9229\n"
 
@@ -72,8 +70,8 @@ def test_an_entry_point_replaces_the_command_of_the_image(tmp_path: Path) -> Non
 def test_a_compose_file_for_development(tmp_path: Path) -> None:
     web = {"build": {"target": "dev"}, "command": "nodemon", "volumes": ["n:/a/node_modules", "./src:/a/src"]}
     result = initialised(tmp_path, compose(web) | {"Dockerfile": STAGES})
-    assert result.app == {"path": ".", "dockerfile": "Dockerfile", "target": "prod", "port": 3000, **DATABASE}
-    assert "is for development" in result.text
+    assert result.app == {"path": ".", "dockerfile": "Dockerfile", "target": "prod", "port": 3000}
+    assert any("is for development" in note for note in result.notes)
 
 
 def test_services_are_known_by_the_name_of_their_image(tmp_path: Path) -> None:
@@ -83,30 +81,16 @@ def test_services_are_known_by_the_name_of_their_image(tmp_path: Path) -> None:
     assert result.text.count("# open:") == 1
 
 
-def test_a_python_app_takes_its_workers_from_compose(tmp_path: Path) -> None:
-    files = compose(
-        mails={"build": ".", "command": "celery -A tasks worker -Q mails"},
-        script={"build": ".", "command": "/start-worker"},
-    )
-    result = initialised(tmp_path, files | PYTHON_IMAGE | {"app.py": FLASK, "tasks.py": "app = Celery()\n"})
-    assert (result.app["processes"], result.risks) == (
-        {"mails": "celery -A tasks worker -Q mails"},
-        {"script": "failure"},
-    )
-
-
 def test_lists_of_processes(tmp_path: Path) -> None:
     files = {
         "etc/uwsgi.ini": "[uwsgi]\nattach-daemon = ./manage.py alerts\ncron = -5 -1 -1 -1 -1 ./tidy\n",
         "supervisord.conf": "[program:web]\ncommand=gunicorn a\n[program:index]\ncommand=python index.py\n",
         "index.py": "",
     }
-    result = initialised(tmp_path, django("INSTALLED_APPS = ['huey.contrib.djhuey']") | files)
+    result = initialised(tmp_path, django() | files)
     assert {process.command for process in load(tmp_path / "colonnade.toml").site.apps[0].processes} == {
         "./manage.py alerts",
         "python index.py",
-        "python manage.py run_huey",
-        "python manage.py run_huey --no-periodic",
     }
     assert list(result.risks) == ["cron"]
 
@@ -142,12 +126,7 @@ COMMANDS = {"command": "node web.js", "migrate": "node up.js"}
 )
 def test_other_platforms(tmp_path: Path, files: dict[str, str], keys: dict[str, object]) -> None:
     common = {"path": ".", "dockerfile": "Dockerfile", "processes": {"mail": "node queue.js"}}
-    common["restart_after_failover"] = True
-    assert initialised(tmp_path, {"Dockerfile": "FROM node"} | files).app == common | keys | DATABASE
-
-
-def test_a_file_that_cannot_be_read_is_open(tmp_path: Path) -> None:
-    assert initialised(tmp_path, NODE | {"fly.toml": "["}).risks == {"fly.toml": "failure"}
+    assert initialised(tmp_path, {"Dockerfile": "FROM node"} | files).app == common | keys
 
 
 @pytest.mark.parametrize(
@@ -165,12 +144,14 @@ def test_rails(tmp_path: Path) -> None:
         "Gemfile": "gem 'rails'\ngem 'sidekiq'\n# gem 'good_job'\n",
         "config/routes.rb": 'get "alive" => "rails/health#show"\n',
         "config/database.yml": "test:\n  adapter: postgresql\nproduction:\n  adapter: sqlite3\n",
+        "config/storage.yml": "local: {service: Disk}",
         "tools/report/app.py": FLASK,
     }
     result = initialised(tmp_path, files)
     app = result.app
     assert (app["writable"], app["uploads"], app["health"]) == (["log", "tmp"], {"path": "storage"}, "/alive")
-    assert (app["migrate"], app["processes"]) == ("./bin/rails db:migrate", {"sidekiq": "bundle exec sidekiq"})
+    assert app["migrate"] == "./bin/rails db:migrate"
+    assert 'worker = "bundle exec sidekiq"' in result.text
     assert app["env"] == {"RAILS_ENV": "production", "SECRET_KEY_BASE": "${SECRET_KEY}"}
     assert result.risks["sqlite3"] == "data loss"
 
@@ -180,9 +161,8 @@ def test_rails(tmp_path: Path) -> None:
     [
         ({"composer.json": '"laravel/framework"'}, "php artisan migrate --force", ["APP_KEY"]),
         ({"mix.exs": "{:phoenix, 1}", "rel/overlays/bin/migrate": "x"}, "/app/bin/migrate", ["SECRET_KEY_BASE"]),
-        ({"prisma/schema.prisma": "model A {}", "prisma/migrations/a": ""}, "npx prisma migrate deploy", None),
     ],
-    ids=["Laravel", "Phoenix", "Prisma"],
+    ids=["Laravel", "Phoenix"],
 )
 def test_other_frameworks(tmp_path: Path, files: dict[str, str], migrate: str, secrets: list[str] | None) -> None:
     app = initialised(tmp_path, NODE | files).app
@@ -199,17 +179,11 @@ def test_a_dockerfile_that_builds_packages_is_not_the_app(tmp_path: Path) -> Non
     assert initialised(tmp_path, files).app["dockerfile"] == "ops/image/Dockerfile"
 
 
-def test_a_declared_health_page_replaces_a_fallback(tmp_path: Path) -> None:
-    check = {"healthcheck": {"test": ["CMD", "curl", "http://localhost/v1/ok"]}}
-    result = initialised(tmp_path, compose(check) | {"app.py": "app = FastAPI()", "requirements.txt": ""})
-    assert (result.app["health"], "warm" in result.app, "health" in str(result.notes)) == ("/v1/ok", False, False)
-
-
 @pytest.mark.parametrize(
     ("files", "name"),
     [
         (compose({"profiles": ["web"]}, mail={"build": ".", "command": "a", "profiles": ["mail"]}), "mail"),
-        (NODE | {"compose.yaml": "services: {web: {image: upstream/wiki}}"}, "web"),
+        (NODE | {"compose.yaml": "services: {web: {image: upstream/wiki}}"}, "image"),
         (django() | {"uwsgi.ini": "if-env = A\nattach-daemon = ./a\nendif =\n"}, "daemon"),
     ],
     ids=["profiles for all", "an image beside a Dockerfile", "a condition"],
@@ -227,5 +201,20 @@ def test_what_depends_on_how_the_project_is_started_is_open(tmp_path: Path, file
         ("app.json", '{\n"env": {},\n}', "JSON in line "),
     ],
 )
-def test_a_fault_in_a_file_is_named_with_its_line(tmp_path: Path, name: str, text: str, cause: str) -> None:
-    assert f"{name} cannot be read as {cause}" in initialised(tmp_path, NODE | {name: text}).text
+def test_a_fault_in_a_file_is_refused_with_its_line(tmp_path: Path, name: str, text: str, cause: str) -> None:
+    with pytest.raises(UserError, match=f"{name}: cannot be read as {cause}"):
+        initialised(tmp_path, NODE | {name: text})
+    assert not (tmp_path / "colonnade.toml").exists()
+
+
+@pytest.mark.parametrize(
+    ("files", "where"),
+    [
+        ({"Procfile": "web: serve\n\nworker"}, "Procfile:3"),
+        ({"Dockerfile": "FROM python\nRUN cat <<EOF\nCMD serve", "app.py": FLASK}, "Dockerfile:2"),
+        (compose({"env_file": "a.env"}) | {"a.env": 'A=1\n\nB="open\nC=3\n'}, "a.env:3"),
+    ],
+)
+def test_a_line_that_cannot_be_parsed_is_refused(tmp_path: Path, files: dict[str, str], where: str) -> None:
+    with pytest.raises(UserError, match=where):
+        initialised(tmp_path, NODE | files)

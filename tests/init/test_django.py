@@ -3,60 +3,53 @@
 from __future__ import annotations
 
 import runpy
-from pathlib import Path, PurePosixPath
+from pathlib import Path
 
 import pytest
 
-from colonnade.init.found_app import FoundApp
-from colonnade.init.recognise import recognise
+from colonnade.components.app.api import SET as SITE_VARIABLES
+from tests.init.projects import Result, initialised
 
 SET = "import os\nos.environ.setdefault('DJANGO_SETTINGS_MODULE', '{}')\n"
 SQLITE = "DATABASES = {'default': {'ENGINE': 'django.db.backends.sqlite3', 'NAME': 'db.sqlite3'}}\n"
 URLS = "from django.urls import path\nurlpatterns = [path('admin/', admin.site.urls){}]\n"
 
 
-def project(folder: Path, **files: str) -> FoundApp:
-    for name, text in files.items():
-        path = folder / f"{name.replace('__', '/')}.py"
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(text)
-    found = recognise(folder)
-    assert found is not None
-    return found
+def project(folder: Path, **files: str) -> Result:
+    return initialised(folder, {f"{name.replace('__', '/')}.py": text for name, text in files.items()})
 
 
-@pytest.fixture
-def plain(tmp_path: Path) -> FoundApp:
-    return project(
+def site_settings(folder: Path) -> str:
+    return (folder / "colonnade_settings.py").read_text()
+
+
+def test_a_new_project_gets_settings_for_the_site(tmp_path: Path) -> None:
+    app = project(
         tmp_path,
         manage=SET.format("mysite.settings"),
         mysite__wsgi=SET.format("mysite.settings") + "application = get_wsgi_application()\n",
         mysite__settings="ROOT_URLCONF = 'mysite.urls'\nMEDIA_ROOT = 'media'\nMEDIA_URL = 'media/'\n" + SQLITE,
         mysite__urls=URLS.format(""),
-    )
-
-
-def test_a_new_project_gets_settings_for_the_site(plain: FoundApp) -> None:
-    settings = plain.files[PurePosixPath("colonnade_settings.py")]
+    ).app
+    settings = site_settings(tmp_path)
     compile(settings, "colonnade_settings.py", "exec")
     assert "from mysite.settings import *" in settings
     assert 'database["ENGINE"] = "django.db.backends.postgresql"' in settings
-    assert plain.env["DJANGO_SETTINGS_MODULE"] == "colonnade_settings"
-    assert plain.keys["wsgi"] == "mysite.wsgi:application"
-    assert plain.keys["health"] == "/admin/login/"
+    assert app["env"] == {"DJANGO_SETTINGS_MODULE": "colonnade_settings"}
+    assert (app["wsgi"], app["health"]) == ("mysite.wsgi:application", "/admin/login/")
     assert 'MEDIA_ROOT = _folder("MEDIA_ROOT", "media")' in settings
-    assert (plain.uploads, plain.uploads_url) == ("media", "/media/")
+    assert app["uploads"] == {"path": "media", "url": "/media/"}
 
 
 def test_static_files_of_an_object_store_are_the_sites_here(tmp_path: Path) -> None:
     storage = "{'BACKEND': 'storages.backends.s3.S3Storage'}"
-    app = project(
+    project(
         tmp_path,
         manage=SET.format("mysite.settings"),
         mysite__wsgi="application = get_wsgi_application()\n",
         mysite__settings=f"STORAGES = {{'default': {storage}, 'staticfiles': {storage}}}\n",
     )
-    settings = app.files[PurePosixPath("colonnade_settings.py")]
+    settings = site_settings(tmp_path)
     assert 'STORAGES["staticfiles"] = {"BACKEND": "django.contrib.staticfiles' in settings
 
 
@@ -67,11 +60,11 @@ def test_uploads_that_go_to_an_object_store_need_no_folder(tmp_path: Path) -> No
         mysite__wsgi="application = get_wsgi_application()\n",
         mysite__settings="MEDIA_ROOT = ''\nSTORAGES = {'default': {'BACKEND': 'storages.backends.s3.S3Storage'}}\n",
     )
-    assert app.uploads is None
+    assert "uploads" not in app.app
 
 
 def test_a_larger_project_below_a_folder(tmp_path: Path) -> None:
-    """Production settings on top of others, the database from variables, Channels, Celery with its schedule."""
+    """Production settings on top of others, the database from variables, and Channels."""
     base = (
         "import environ\nenv = environ.Env()\nROOT_URLCONF = 'config.urls'\nDATABASES = {'default': env.db('DB_URL')}\n"
     )
@@ -87,14 +80,10 @@ def test_a_larger_project_below_a_folder(tmp_path: Path) -> None:
         backend__config__settings__production="from .base import *\nINSTALLED_APPS = ['django_celery_beat']\n",
         backend__config__settings__local="import os\nos.environ['ONLY_FOR_DEVELOPERS']\n",
     )
-    assert (app.path, app.keys["asgi"], app.keys["health"]) == ("backend", "config.asgi:application", "/healthz/")
-    assert "from config.settings.production import *" in app.files[PurePosixPath("backend/colonnade_settings.py")]
-    assert app.env["DB_URL"] == "${DATABASE_URL}"
-    assert "ONLY_FOR_DEVELOPERS" not in str(app)
-    assert app.processes == {
-        "queue": "celery -A config.celery worker --loglevel info",
-        "beat": "celery -A config.celery beat --loglevel info",
-    }
+    assert (app.app["path"], app.app["asgi"]) == ("backend", "config.asgi:application")
+    assert "from config.settings.production import *" in site_settings(tmp_path / "backend")
+    assert app.app["env"]["DB_URL"] == "${DATABASE_URL}"
+    assert "ONLY_FOR_DEVELOPERS" not in app.text
 
 
 @pytest.mark.parametrize("name", ["production", "prod", "live", "deploy"])
@@ -107,14 +96,14 @@ def test_settings_of_production_come_before_a_developers(
     (tmp_path / "config/settings").mkdir(parents=True)
     (tmp_path / "config/__init__.py").touch()
     (tmp_path / "config/settings/__init__.py").write_text(package)
-    app = project(
+    project(
         tmp_path,
         manage=SET.format(settings),
         config__wsgi=SET.format(settings) + "application = get_wsgi_application()\n",
         config__settings__local="DEBUG = True\n",
         **{f"config__settings__{name}": "DEBUG = False\n"},
     )
-    assert f"from config.settings.{name} import *" in app.files[PurePosixPath("colonnade_settings.py")]
+    assert f"from config.settings.{name} import *" in site_settings(tmp_path)
 
 
 def test_a_new_wagtail_project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -128,26 +117,11 @@ def test_a_new_wagtail_project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) 
         bakery__settings__production="from .base import *\nSTORAGES = 'with digests'\n",
         bakery__urls=URLS.format(", path('search/', search)"),
     )
-    assert (app.keys["health"], app.uploads) == ("/admin/login/", "media")
-    (tmp_path / "colonnade_settings.py").write_text(app.files[PurePosixPath("colonnade_settings.py")])
+    assert (app.app["health"], app.app["uploads"]) == ("/admin/login/", {"path": "media"})
     monkeypatch.syspath_prepend(str(tmp_path))
-    for name in ("SECRET_KEY", "DATABASE_SESSION_URL", *app.env):
+    for name in SITE_VARIABLES:
         monkeypatch.setenv(name, "shop.example.com")
     settings = runpy.run_path(str(tmp_path / "colonnade_settings.py"))
     assert settings["STORAGES"] == "with digests"
     assert settings["INSTALLED_APPS"] == ["wagtail", "django.contrib.postgres"]
     assert settings["WAGTAILADMIN_BASE_URL"] == "https://shop.example.com"
-
-
-@pytest.mark.parametrize(
-    ("name", "command"),
-    [("django_rq", "rqworker default --with-scheduler"), ("django_q", "qcluster"), ("django_dramatiq", "rundramatiq")],
-)
-def test_queues_that_manage_py_runs(tmp_path: Path, name: str, command: str) -> None:
-    app = project(
-        tmp_path,
-        manage=SET.format("mysite.settings"),
-        mysite__wsgi="application = get_wsgi_application()\n",
-        mysite__settings=f"INSTALLED_APPS = ['{name}']\n",
-    )
-    assert app.processes == {"queue": f"python manage.py {command}"}

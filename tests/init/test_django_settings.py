@@ -1,4 +1,4 @@
-"""The settings that `init` writes, in a real Django on loopback, and what `doctor` says of older settings."""
+"""The settings that `init` writes, in a real Django on loopback."""
 
 import http.client
 import subprocess
@@ -9,7 +9,6 @@ import uv
 
 from colonnade.components.app.environment import environment
 from colonnade.design import lay_out
-from colonnade.init.older_settings import settings_findings
 from colonnade.spec import load
 from tests.init.projects import django, initialised
 from tests.sites import VAULT
@@ -44,15 +43,6 @@ colonnade_settings.DATABASES = {}
 server = make_server("127.0.0.1", 0, get_wsgi_application())
 print(server.server_port, flush=True)
 server.serve_forever()
-"""
-OF_RELEASE_3 = """
-import os
-from wiki.settings import *
-DEBUG = False
-SECRET_KEY = os.environ["SECRET_KEY"]
-ALLOWED_HOSTS = [os.environ["DOMAIN"]]
-CSRF_TRUSTED_ORIGINS = ["https://" + os.environ["DOMAIN"]]
-SECURE_PROXY_SSL_HEADER = ("HTTP_X_FORWARDED_PROTO", "https")
 """
 
 
@@ -101,25 +91,4 @@ def assert_django_works(site, log):
 @pytest.mark.parametrize("logging", ["", QUIET_LOGGING], ids=["no LOGGING", "its own LOGGING"])
 def test_django_works_as_generated(tmp_path, logging):
     site = site_with_three_hosts(tmp_path, SETTINGS + logging)
-    assert site.apps[0].secret_key_length == 64
-    assert list(settings_findings(site)) == []
     assert_django_works(site, tmp_path / "log")
-
-
-@pytest.mark.slow
-def test_older_settings_work_with_the_lines_that_doctor_prints(tmp_path):
-    site = site_with_three_hosts(tmp_path, SETTINGS)
-    settings = tmp_path / "colonnade_settings.py"
-    settings.write_text(OF_RELEASE_3)
-    lines = [finding.hint.partition(": ")[2] for finding in settings_findings(site)]
-    assert len(lines) == 3
-    settings.write_text(OF_RELEASE_3 + "\n".join(lines))
-    assert list(settings_findings(site)) == []
-    assert_django_works(site, tmp_path / "log")
-
-
-def test_doctor_accepts_what_the_projects_own_settings_have(tmp_path):
-    site = site_with_three_hosts(tmp_path, f"{QUIET_LOGGING}SESSION_COOKIE_SECURE = CSRF_COOKIE_SECURE = True\n")
-    (tmp_path / "colonnade_settings.py").write_text(OF_RELEASE_3)
-    problems = [finding.problem for finding in settings_findings(site)]
-    assert problems == ["Django answers 400 under shop.example.org, *.shop.example.net"]

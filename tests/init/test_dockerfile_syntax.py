@@ -3,7 +3,7 @@
 import pytest
 
 from colonnade.errors import UserError
-from colonnade.init.dockerfile_syntax import read_stages, stage_values
+from colonnade.init.formats.dockerfile_syntax import read_stages, stage_values
 
 
 @pytest.mark.parametrize(

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from colonnade.errors import UserError
-from colonnade.init.interpolation import Unresolved, assignments, interpolate
-from tests.init.projects import FLASK, compose, django, initialised
+from colonnade.init.formats.interpolation import Unresolved, assignments, interpolate
+from tests.init.projects import FLASK, PYTHON_IMAGE, compose, django, initialised
 
 SERVICES = {"pg": {"image": "postgres:18"}, "kv": {"image": "valkey/valkey"}, "index": {"image": "solr:9"}}
 
@@ -23,7 +23,6 @@ SERVICES = {"pg": {"image": "postgres:18"}, "kv": {"image": "valkey/valkey"}, "i
         ("DEBUG", "True", "False"),
         ("APP_DEBUG", "yes", "no"),
         ("USE_TOKENS", "true", "true"),
-        ("BASE_URL", "http://localhost:3000", "https://${DOMAIN}"),
         ("COMPOSE_REDIS", "1", "1"),
         ("THEME", "index", "index"),
         ("PATTERN", "$${user}", "$${user}"),
@@ -36,20 +35,21 @@ def test_a_value(tmp_path: Path, name: str, stated: str, value: str) -> None:
 
 @pytest.mark.parametrize(
     ("name", "stated"),
-    [("SEARCH_URL", "http://index:8983"), ("HOOK", "http://localhost:9/x"), ("DATABASE_URL", "mysql://a:b@c/d")],
+    [
+        ("SEARCH_URL", "http://index:8983"),
+        ("HOOK", "http://localhost:9/x"),
+        ("API", "http://web:80"),
+        ("DATABASE_URL", "mysql://a:b@c/d"),
+    ],
 )
 def test_an_address_that_the_site_lacks_is_open(tmp_path: Path, name: str, stated: str) -> None:
     result = initialised(tmp_path, compose({"environment": {name: stated}}, **SERVICES))
-    assert (result.app["env"], result.risks[name]) == ({}, "failure")
+    assert (result.app.get("env"), result.risks[name]) == (None, "failure")
 
 
 def test_an_empty_token_is_no_required_secret(tmp_path: Path) -> None:
     result = initialised(tmp_path, compose({"environment": {"PUSH_TOKEN": ""}}))
-    assert (result.app["env"], "secrets" in result.app, result.state("PUSH_TOKEN")) == (
-        {"PUSH_TOKEN": ""},
-        False,
-        "open",
-    )
+    assert (result.app["env"], "secrets" in result.app) == ({"PUSH_TOKEN": ""}, False)
 
 
 def test_secrets_of_others_are_neither_copied_nor_replaced(tmp_path: Path) -> None:
@@ -74,16 +74,10 @@ def test_the_parts_beside_a_host_get_the_values_of_its_service(tmp_path: Path) -
 
 
 def test_variables_of_another_database_do_not_get_postgresql(tmp_path: Path) -> None:
-    values = {"WIKI_DB_HOST": "my", "WIKI_DB_PASSWORD": "x", "DB_NAME": "wiki"}
+    values = {"WIKI_DB_HOST": "my", "WIKI_DB_PASSWORD": "x", "WIKI_DB_NAME": "wiki"}
     result = initialised(tmp_path, compose({"environment": values}, my={"image": "mysql:9"}))
     assert "${DATABASE" not in result.text
     assert set(result.risks) == {"my", *values}
-
-
-def test_the_port_for_mail_is_opened(tmp_path: Path) -> None:
-    assert initialised(tmp_path / "a", django("EMAIL_PORT = 465")).spec["firewall"] == {"egress": ["465/tcp"]}
-    result = initialised(tmp_path / "b", compose({"environment": {"MAIL_PORT": 587}}))
-    assert result.spec["firewall"] == {"egress": ["587/tcp"]}
 
 
 def test_variables_of_the_source(tmp_path: Path) -> None:
@@ -94,21 +88,16 @@ if os.getenv("USE_LDAP"):
     os.environ["LDAP_PASSWORD"]
 """
     result = initialised(tmp_path / "wiki", {"app.py": FLASK + source})
-    assert result.app["env"] == {"WIKI_SECRET_KEY": "${SECRET_KEY}", "LOCKS": "${REDIS_URL}"}
-    assert result.app["secrets"] == ["MOLLIE_SECRET_KEY"]
+    assert result.app["env"] == {"LOCKS": "${REDIS_URL}"}
+    assert result.app["secrets"] == ["WIKI_SECRET_KEY", "MOLLIE_SECRET_KEY"]
     assert result.risks == {"LINKS": "failure"}
-
-
-def test_two_files_that_disagree(tmp_path: Path) -> None:
-    files = django() | compose({"environment": {"DJANGO_SETTINGS_MODULE": "wiki.live"}})
-    assert any('gives env.DJANGO_SETTINGS_MODULE = "wiki.live"' in note for note in initialised(tmp_path, files).notes)
 
 
 def test_what_compose_takes_from_its_env_file_is_a_question(tmp_path: Path) -> None:
     environment = {"SIGNUP": "${SIGNUP-1}", "MODE": None, "HOOK": f"${{HOOK:-{'b' * 5}}}"}
     files = compose({"environment": environment}) | {".env": f"SIGNUP=0\nMODE=live\nHOOK={'a' * 30}\n"}
     result = initialised(tmp_path, files)
-    assert (result.app["env"], list(result.risks)) == ({}, ["SIGNUP", "MODE", "HOOK"])
+    assert (result.app.get("env"), list(result.risks)) == (None, ["SIGNUP", "MODE", "HOOK"])
 
 
 @pytest.mark.parametrize(
@@ -130,7 +119,23 @@ def test_a_file_of_variables_expands_no_secret() -> None:
     assert (values["URL"], values["LINK"], type(values["LINK"])) == ("//a/$x", "//${TOKEN}", Unresolved)
 
 
-def test_a_line_that_sets_no_variable_is_named(tmp_path: Path) -> None:
-    result = initialised(tmp_path, compose({"env_file": "a.env"}) | {"a.env": 'A=1\n\nB="open\nC=3\n'})
-    assert result.app["env"] == {"A": "1", "C": "3"}
-    assert any(note.startswith("a.env:3 is skipped") for note in result.notes)
+def test_a_name_gives_no_value(tmp_path: Path) -> None:
+    source = f"{FLASK}class Settings(BaseSettings):\n    DATABASE_SERVER: AnyUrl\nos.getenv('TALKS_REDIS')"
+    result = initialised(tmp_path / "alone", {"app.py": source})
+    assert ("env" in result.app, result.risks) == (False, {"DATABASE_SERVER": "failure"})
+    with_example = {"app.py": source, ".env.example": "DATABASE_SERVER=postgres://localhost/shop"}
+    assert initialised(tmp_path / "shown", with_example).app["env"] == {"DATABASE_SERVER": "${DATABASE_URL}"}
+
+
+def test_djangos_setting_shows_what_its_variable_means(tmp_path: Path) -> None:
+    settings = """
+SECRET_KEY, ALLOWED_HOSTS = os.environ["A"], os.environ["B"].split(" ")
+CSRF_TRUSTED_ORIGINS = [f"https://{os.getenv('C')}"]
+DATABASES = {"default": {"HOST": os.getenv("D", "localhost"), "PORT": int(env("E"))}}
+"""
+    needed = {"A": "${SECRET_KEY}", "B": "${DOMAIN}", "E": "${DATABASE_PORT}"}
+    from_source = initialised(tmp_path / "source", django(settings)).app["env"]
+    assert from_source == needed | {"DJANGO_SETTINGS_MODULE": "colonnade_settings"}
+    assert initialised(tmp_path / "image", django(settings) | PYTHON_IMAGE).app["env"] == needed | {
+        "D": "${DATABASE_HOST}"
+    }

@@ -1,12 +1,14 @@
-"""One more declaration in a chosen file changes the spec, its questions or its list, also under a made-up name."""
+"""One more declaration in a chosen file changes the spec or the account, also under a made-up name."""
 
 import copy
 import json
 import random
+import re
 import string
 
 import pytest
 
+from colonnade.errors import UserError
 from tests.init.projects import flask, initialised
 
 SEED = 117
@@ -80,8 +82,13 @@ def text_of(name, tree):
 
 
 def seen(tmp_path, number, files):
-    """Returns the spec, whose comments have the questions and the list of what is left out."""
-    return initialised(tmp_path / str(number) / "shop", files).text
+    """Returns the spec and the account. A file that is refused has neither."""
+    try:
+        result = initialised(tmp_path / str(number) / "shop", files)
+    except UserError as error:
+        assert number != "before" and re.search(r":\d+$", error.where)
+        return None
+    return result.text, result.account
 
 
 @pytest.mark.parametrize("source", [APP, {}], ids=["Python", "image"])
@@ -105,13 +112,12 @@ def test_a_key_in_each_table(tmp_path, name, source):
 
 LINES = {
     "Procfile": (f"web: {START}\n", ["{word}: python {word}.py", "{word}", "\x1b[1m{word}: run", "release: {word}"]),
+    # All other instructions take effect in the image.
     "Dockerfile": (
         DOCKERFILE,
         [
-            *("ENV {WORD}=1", "ENV {WORD} a b", "ENV PIP_{WORD}=1", "ARG {WORD}=1", "RUN {word}"),
-            *("VOLUME /{word}", "VOLUME {word}", "EXPOSE 81", "USER {word}", "HEALTHCHECK CMD {word}"),
-            *("STOPSIGNAL SIGINT", "CMD {word}", "ENTRYPOINT {word}", "CMD gunicorn app:app --workers 9"),
-            "CMD gunicorn app:app --{word} 1",
+            *("ENV {WORD}=1", "ENV {WORD} a b", "{WORD} {word}", "VOLUME /{word}", "VOLUME {word}", "EXPOSE 81"),
+            "HEALTHCHECK CMD {word}",
         ],
     ),
     "Aptfile": ("jq\n", ["{word}", ":repo:deb {word}"]),
@@ -141,6 +147,6 @@ def test_a_line_in_each_file(tmp_path, name):
 
 def test_the_list_has_the_place_of_a_key_and_not_its_value(tmp_path):
     fly = '[[http_service.checks]]\npath = "/up"\nheaders = { Authorization = "hush" }\n'
-    text = initialised(tmp_path, APP | {"fly.toml": fly}).text
-    assert "# left out: setting http_service.checks[0].headers.Authorization (fly.toml): init does not read it" in text
-    assert "hush" not in text
+    result = initialised(tmp_path, APP | {"fly.toml": fly})
+    assert result.reason("http_service.checks[0].headers.Authorization") == "init does not read it"
+    assert "hush" not in result.text + str(result.account)

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.spec import load
 from tests.init.projects import FLASK, NODE, compose, django, initialised
 
 RAILS = {"Gemfile": "gem 'rails'\n"}
-PUBLISHED = {"compose.yaml": "services: {web: {image: shop}}"}
 SCRIPT = {"Dockerfile": "FROM a\nEXPOSE 80\nCMD ./start.sh"}
 COMMAND = {"shop/management/commands/tidy.py": "import os\nos.environ['CDN_TOKEN']"}
 SUPERVISED = "[program:beat]\ncommand=sh -c 'celery -A app beat -s {}'"
@@ -31,12 +31,6 @@ def with_variables(**variables: str) -> Files:
         ("CMD", "destructive", SCRIPT | {"start.sh": "shop seed\nshop"}, SCRIPT | {"start.sh": "echo no seed\nshop"}),
         ("migration of CMD", "failure", SCRIPT | {"start.sh": "a migrate"}, SCRIPT | {"start.sh": "# a migrate"}),
         (
-            "CMD",
-            "destructive",
-            PUBLISHED | {"Dockerfile": "FROM a\nCMD shop seed && shop"},
-            PUBLISHED | {"Dockerfile": "FROM a\nCMD shop"},
-        ),
-        (
             "ENTRYPOINT",
             "failure",
             {"Dockerfile": "FROM a\nENTRYPOINT tini -- /serve", "Procfile": "worker: send"},
@@ -49,7 +43,6 @@ def with_variables(**variables: str) -> Files:
         ("TAGS", "failure", flask("os.getenv('TAGS').split()"), flask("os.getenv('TAGS', '').split()")),
         ("N", "failure", flask("int(os.getenv('N'))"), flask("os.getenv('N') and int(os.getenv('N'))")),
         ("MEDIA_URL", "exposure", PHOTOS | {"shop/views.py": "from auth import login_required"}, PHOTOS),
-        ("DB_TYPE", "data loss", flask("os.getenv('DB_TYPE')"), django("os.getenv('DB_TYPE')")),
         (
             "sqlite3",
             "data loss",
@@ -80,7 +73,7 @@ def test_what_only_a_command_reads_is_no_required_secret(tmp_path: Path) -> None
 def test_a_second_database_never_gets_that_of_the_site(tmp_path: Path) -> None:
     source = "os.getenv('TEST_DATABASE_URL')\nos.getenv('EXTERNAL_DB_NAME', 'a')\nos.environ['LEGACY_DB_HOST']"
     result = initialised(tmp_path, flask(source))
-    assert (result.app["env"], result.risks) == ({}, {"LEGACY_DB_HOST": "failure"})
+    assert (result.app.get("env"), result.risks) == (None, {"LEGACY_DB_HOST": "failure"})
 
 
 def test_the_parts_of_an_outside_url_are_not_the_sites(tmp_path: Path) -> None:
@@ -89,35 +82,19 @@ def test_the_parts_of_an_outside_url_are_not_the_sites(tmp_path: Path) -> None:
 
 
 def test_a_default_behind_or_or_in_a_name(tmp_path: Path) -> None:
-    source = "PLACE = 'redis://localhost'\nos.getenv('LOCKS', PLACE)\nint(os.getenv('MAIL_PORT') or 587)"
+    source = "PLACE = 'redis://localhost'\nos.getenv('LOCKS', PLACE)\nos.getenv('PAGES') or 'redis://localhost/1'"
     result = initialised(tmp_path, flask(source))
-    assert (result.app["env"], result.spec["firewall"]) == ({"LOCKS": "${REDIS_URL}"}, {"egress": ["587/tcp"]})
-
-
-def test_the_health_page_of_a_mounted_app_is_not_at_the_top(tmp_path: Path) -> None:
-    api = "from fastapi import FastAPI\napi = FastAPI()\n@api.get('/health')\ndef health(): ...\n"
-    main = "from fastapi import FastAPI\nfrom v1 import api\napp = FastAPI()\napp.mount('/v1', api)\n"
-    assert initialised(tmp_path, {"main.py": main, "v1.py": api}).app["health"] == "/docs"
-
-
-@pytest.mark.parametrize(("body", "health"), [("Response()", "/ping/"), ("request.GET or Response(status=422)", None)])
-def test_a_view_that_needs_parameters_is_no_health_page(tmp_path: Path, body: str, health: str | None) -> None:
-    files = django(urls="path('ping/', guard(views.ping))") | {"wiki/views.py": f"def ping(request): return {body}"}
-    assert initialised(tmp_path, files).app.get("health") == health
+    assert result.app["env"] == {"LOCKS": "${REDIS_URL}", "PAGES": "${REDIS_URL}"}
 
 
 def test_the_checks_of_fly(tmp_path: Path) -> None:
     assert initialised(tmp_path, NODE | {"fly.toml": '[checks.a]\npath = "/up"'}).app["health"] == "/up"
 
 
-def test_a_web_server_under_another_name_is_no_background_process(tmp_path: Path) -> None:
-    app = initialised(tmp_path, {"Dockerfile": "FROM node", "Procfile": "site: serve -p $PORT"}).app
-    assert (app["command"], "processes" in app) == ("serve -p $PORT", False)
-
-
 def test_beat_in_a_shell_runs_once(tmp_path: Path) -> None:
-    app = initialised(tmp_path, flask("") | {"supervisord.conf": SUPERVISED.format("/tmp/beat")}).app
-    assert app["processes"]["beat"]["once"] and app["processes"]["beat"]["command"].startswith("sh -c")
+    initialised(tmp_path, flask("") | {"supervisord.conf": SUPERVISED.format("/tmp/beat")})
+    (beat,) = load(tmp_path / "colonnade.toml").site.apps[0].processes
+    assert beat.once and beat.command.startswith("sh -c")
 
 
 @pytest.mark.parametrize(("part", "uploads"), [("active_storage/engine", {"path": "storage"}), ("a", None)])

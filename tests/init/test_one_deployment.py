@@ -5,9 +5,9 @@ import json
 import pytest
 
 from colonnade.errors import UserError
-from colonnade.init.foreign_values import foreign_host
+from colonnade.init.translate.foreign_values import foreign_host
 from colonnade.spec.user_text import LARGEST
-from tests.init.projects import NODE, compose, django, flask, initialised
+from tests.init.projects import NODE, compose, flask, initialised
 
 APP = flask("flask\ngunicorn")
 IMAGE = "FROM python:3.13\n"
@@ -30,32 +30,30 @@ def chosen_keys(result):
     return {key: value for key, value in result.app.items() if key in KEYS}
 
 
-def test_the_procfile_counts_before_compose(tmp_path, capsys):
+def test_compose_for_production_counts_before_the_procfile(tmp_path, capsys):
     result = initialised(tmp_path, TWO_HOSTS)
     assert chosen_keys(result) == {
+        "dockerfile": "Dockerfile",
+        "env": {"IN_COMPOSE": "1"},
+        "processes": {"deliver": "python deliver.py"},
+    }
+    assert result.reason("Procfile") == "it is not of the deployment with compose.yaml"
+    printed = capsys.readouterr().err
+    assert "read compose.yaml, Dockerfile: " in printed and "not read: Procfile; to choose another" in printed
+
+
+def test_the_user_chooses_the_procfile(tmp_path):
+    assert chosen_keys(initialised(tmp_path, TWO_HOSTS, "./Procfile")) == {
         "python": "3.11",
         "concurrency": 5,
         "env": {"HOSTED": "1"},
         "processes": {"worker": "python work.py"},
         "packages": ["build-essential"],
     }
-    assert "# left out: Dockerfile, compose.yaml: it is not of the deployment with Procfile" in result.text
-    printed = capsys.readouterr().err
-    assert "read the deployment of Procfile, app.json, runtime.txt, Aptfile; colonnade.toml lists " in printed
-    assert "not read: compose.yaml, Dockerfile; to choose another" in printed
-
-
-def test_the_user_chooses_compose(tmp_path):
-    assert chosen_keys(initialised(tmp_path, TWO_HOSTS, "./compose.yaml")) == {
-        "python": "3.12",
-        "concurrency": 3,
-        "env": {"IN_COMPOSE": "1", "IN_IMAGE": "1"},
-        "processes": {"deliver": "python deliver.py"},
-    }
 
 
 def test_a_file_that_is_no_deployment_is_refused(tmp_path):
-    with pytest.raises(UserError, match=r"name one of these: Procfile, compose\.yaml, Dockerfile"):
+    with pytest.raises(UserError, match=r"name one of these: compose\.yaml, Procfile, requirements\.txt"):
         initialised(tmp_path, TWO_HOSTS, "app.py")
     assert not (tmp_path / "colonnade.toml").exists()
 
@@ -67,32 +65,9 @@ def test_an_image_runs_as_compose_says_unless_that_is_for_development(tmp_path, 
     assert list(initialised(tmp_path, files | {"Procfile": procfile}).app["processes"]) == [worker]
 
 
-def test_supervisord_belongs_to_the_deployment_that_starts_it(tmp_path):
-    files = APP | {"supervisord.conf": "[program:mail]\ncommand=python mail.py"}
-    assert "processes" in initialised(tmp_path / "a", files | {"Dockerfile": f"{IMAGE}CMD supervisord"}).app
-    assert "processes" not in initialised(tmp_path / "b", files | {"Procfile": "web: gunicorn app:app"}).app
-
-
-def test_the_variables_of_the_stage_that_runs_are_taken(tmp_path):
-    dockerfile = f"{IMAGE}ENV OF_BUILD=1\n{IMAGE}ARG MODE=live\nRUN <<END\nenv OF_SCRIPT=1 make\nEND\n"
-    dockerfile += 'ENV SHOP_MODE=$MODE \\\n  # a comment\n  TITLE="My shop" PYTHONPATH=/app\nENV STAFF_ONLY 1\n'
-    result = initialised(tmp_path, APP | {"Dockerfile": dockerfile})
-    assert result.app["env"] == {"SHOP_MODE": "live", "TITLE": "My shop", "STAFF_ONLY": "1"}
-    assert (result.state("PYTHONPATH"), result.state("ENV in line 2")) == ("left out", "left out")
-
-
 def test_compose_overrides_the_dockerfile(tmp_path):
-    files = APP | compose({"environment": {"MODE": "live"}}) | {"Dockerfile": f"{IMAGE}ENV MODE=demo"}
+    files = APP | compose({"environment": {"MODE": "live"}}) | {"Dockerfile": f"{IMAGE}ENV MODE=demo\nCMD serve"}
     assert initialised(tmp_path, files).app["env"] == {"MODE": "live"}
-
-
-def test_the_dockerfile_chooses_djangos_settings(tmp_path):
-    files = {
-        "wiki/hosted.py": "from .settings import *",
-        "Dockerfile": f"{IMAGE}ENV DJANGO_SETTINGS_MODULE=wiki.hosted",
-    }
-    initialised(tmp_path, django() | files)
-    assert "from wiki.hosted import *" in (tmp_path / "colonnade_settings.py").read_text()
 
 
 def test_a_timeout_two_scripts_behind_the_command_is_found(tmp_path):
@@ -124,7 +99,7 @@ def test_the_host_of_a_value(name, value, host):
 def test_another_host_blocks_the_spec_and_is_not_set(tmp_path):
     files = {"Procfile": "web: gunicorn app:app", "app.json": '{"env": {"PUBLIC_NAME": {"value": "old.post.test"}}}'}
     result = initialised(tmp_path, APP | files)
-    assert (result.app["env"], result.risks) == ({}, {"PUBLIC_NAME": "exposure"})
+    assert (result.app.get("env"), result.risks) == (None, {"PUBLIC_NAME": "exposure"})
     assert "# UNANSWERED: PUBLIC_NAME (app.json) sends links or data to old.post.test." in result.text
 
 
@@ -154,17 +129,13 @@ def test_a_package_json_is_built_or_named(tmp_path):
     assert any(note.startswith("package.json is not used") for note in unused.notes)
 
 
-def test_a_secret_that_heroku_generates_is_not_one_that_only_you_have(tmp_path):
+def test_a_value_that_heroku_generates_is_a_secret(tmp_path):
     app_json = json.dumps({"env": {"COOKIES": {"generator": "secret"}}})
-    result = initialised(tmp_path, NODE | {"app.json": app_json})
-    assert result.app["secrets"] == ["COOKIES"]
-    assert [note.partition(":")[0] for note in result.notes if "COOKIES" in note] == ["Heroku generates COOKIES"]
+    assert initialised(tmp_path, NODE | {"app.json": app_json}).app["secrets"] == ["COOKIES"]
 
 
-def test_a_large_file_is_named_and_stops_nothing(tmp_path):
-    large = "#" * (LARGEST + 1)
-    result = initialised(tmp_path, APP | compose({"env_file": "a.env"}) | {"data.py": large, "a.env": large})
-    assert "compose.yaml needs a.env: too large" in result.text
+def test_a_large_module_stops_nothing(tmp_path):
+    assert initialised(tmp_path, APP | {"data.py": "#" * (LARGEST + 1)}).app["wsgi"] == "app:app"
 
 
 def test_a_host_in_an_argument_of_the_build_is_a_question(tmp_path):

@@ -6,10 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.init.projects import FLASK, NODE, compose, django, initialised
+from tests.init.projects import NODE, compose, django, initialised
 
 Files = dict[str, str]
-SERVER = {"app.py": f"{FLASK}os.getenv('DATABASE_SERVER')\nos.getenv('MAIN_DOMAIN')"}
 
 PAIRS: dict[str, tuple[Files, Files]] = {
     "crontab.yml": (NODE | {"crontab.yml": "jobs: []"}, NODE | {"crontab.test.yml": "jobs: []"}),
@@ -29,16 +28,6 @@ def test_only_the_project_that_states_it_is_asked(tmp_path: Path, name: str) -> 
     stating, other = PAIRS[name]
     assert name in initialised(tmp_path / "stating", stating).risks
     assert not {name, "DATABASES"} & initialised(tmp_path / "other", other).risks.keys()
-
-
-def test_a_compose_file_for_development_shows_the_form_of_a_variable(tmp_path: Path) -> None:
-    environment = {"DATABASE_SERVER": "postgres://a:b@db/shop", "MAIN_DOMAIN": "shop.test"}
-    result = initialised(tmp_path, compose({"volumes": [".:/app"], "environment": environment}) | SERVER)
-    assert result.app["env"] == {"DATABASE_SERVER": "${DATABASE_URL}"}
-
-
-def test_a_service_without_a_command_does_not_vouch_for_the_entry_point(tmp_path: Path) -> None:
-    assert 'wsgi = "app:app"  # from app.py\n' in initialised(tmp_path, compose() | {"app.py": FLASK}).text
 
 
 def test_the_compose_file_of_browser_tests_is_not_the_deployment(tmp_path: Path) -> None:

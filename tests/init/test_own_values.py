@@ -24,31 +24,7 @@ Files = dict[str, str]
     ("files", "name", "value"),
     [
         (compose({"environment": {"POSTGRES_IP": "db"}}, db=POSTGRES), "POSTGRES_IP", "${DATABASE_HOST}"),
-        (compose({"environment": {"DATABASE_ENABLE_SSL": "true"}}), "DATABASE_ENABLE_SSL", "false"),
-        (NODE | {"go.mod": "require github.com/lib/pq v1.10.9"}, "PGSSLMODE", "disable"),
-        (
-            compose({"environment": {"CORS_ALLOWED_HOSTS": "http://localhost"}}),
-            "CORS_ALLOWED_HOSTS",
-            "https://${DOMAIN}",
-        ),
         (NODE | {"backend/mix.exs": "{:phoenix, 1}"}, "RELEASE_DISTRIBUTION", "none"),
-        (flask("", f"{FLASK}class S(BaseSettings):\n  allowed_hosts: list[str]"), "ALLOWED_HOSTS", '["${DOMAIN}"]'),
-        (
-            flask("", f"{FLASK}os.environ['DATABASE_URL'].replace('://', 'ql://', 1)"),
-            "DATABASE_URL",
-            "postgres://${DATABASE_USER}:${DATABASE_PASSWORD}@${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}",
-        ),
-        (
-            NODE | {"src/main.rs": '"postgres" => Ok(Self::Postgres)'},
-            "DATABASE_URL",
-            "postgres://${DATABASE_USER}:${DATABASE_PASSWORD}@${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}",
-        ),
-        (
-            NODE | {"README.md": "DATABASE_URL is like jdbc:postgresql://db/shop"},
-            "DATABASE_URL",
-            "jdbc:postgresql://${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}"
-            "?user=${DATABASE_USER}&password=${DATABASE_PASSWORD}",
-        ),
     ],
 )
 def test_a_variable_has_the_form_that_the_app_takes(tmp_path: Path, files: Files, name: str, value: str) -> None:
@@ -76,16 +52,6 @@ def test_symfony_writes_its_cache(tmp_path: Path) -> None:
     assert "var/cache" in initialised(tmp_path, NODE | {"composer.json": "symfony/framework-bundle"}).app["writable"]
 
 
-def test_a_page_behind_a_login_is_no_health_page(tmp_path: Path) -> None:
-    source = f"{FLASK}@app.get('/ping')\n@login_required\ndef a(): ...\n@app.get('/health')\ndef b(): ..."
-    assert initialised(tmp_path, flask("", source)).app["health"] == "/health"
-
-
-def test_a_declared_pool_replaces_the_usual_worker(tmp_path: Path) -> None:
-    files = flask("", f"{FLASK}import rq") | {"Procfile": "pool: flask rqworker-pool"}
-    assert initialised(tmp_path, files).app["processes"] == {"pool": "flask rqworker-pool"}
-
-
 def test_long_names_that_begin_alike_are_two_processes(tmp_path: Path) -> None:
     files = NODE | {"Procfile": "worker_of_the_long_queue: work a\nworker_of_the_long_queue_high: work b"}
     assert sorted(initialised(tmp_path, files).app["processes"].values()) == ["work a", "work b"]
@@ -111,24 +77,6 @@ def test_a_health_check_without_a_scheme(tmp_path: Path) -> None:
     assert initialised(tmp_path, image("HEALTHCHECK CMD curl localhost:80/up")).app["health"] == "/up"
 
 
-def test_djangos_worker_for_rq_needs_no_list_of_apps(tmp_path: Path) -> None:
-    files = django() | {"wiki/jobs.py": "import django_rq\nimport rq"}
-    assert initialised(tmp_path, files).app["processes"] == {
-        "queue": "python manage.py rqworker default --with-scheduler"
-    }
-
-
-def test_djangos_worker_for_rq_takes_all_queues(tmp_path: Path) -> None:
-    files = django("INSTALLED_APPS = ['django_rq']\nRQ_QUEUES = {'high': A, 'low': A}")
-    assert initialised(tmp_path, files).app["processes"] == {
-        "queue": "python manage.py rqworker high low --with-scheduler"
-    }
-
-
-def test_djangos_default_port_for_mail_stays_closed(tmp_path: Path) -> None:
-    assert "firewall" not in initialised(tmp_path, django("EMAIL_PORT = 25")).spec
-
-
 @pytest.mark.parametrize(("files", "installs"), [({}, True), ({"node_modules/a.js": ""}, False)])
 def test_a_build_needs_its_packages(tmp_path: Path, files: Files, installs: bool) -> None:
     result = initialised(tmp_path, flask("") | {"package.json": '{"scripts": {"build": "vite"}}'} | files)
@@ -138,19 +86,6 @@ def test_a_build_needs_its_packages(tmp_path: Path, files: Files, installs: bool
 def test_the_stage_of_the_dockerfile_in_the_root_is_kept(tmp_path: Path) -> None:
     files = compose({"build": {"dockerfile": "./Dockerfile", "target": "app"}, "volumes": [".:/app"]})
     assert initialised(tmp_path, files | {"Dockerfile": "FROM node AS app"}).app["target"] == "app"
-
-
-@pytest.mark.parametrize(
-    ("read", "gets_it"),
-    [
-        ("'CHAT_CHANNEL_URL'", False),
-        ("'IMAGE_DB_URL', 'https://images.example'", False),
-        ("'CHANNEL_URL'", True),
-        ("'TASKS_CELERY_BROKER_URL'", True),
-    ],
-)
-def test_a_link_gets_no_url_with_the_sites_password(tmp_path: Path, read: str, gets_it: bool) -> None:
-    assert ("_URL}" in str(initialised(tmp_path, flask("", f"{FLASK}os.getenv({read})")).app)) == gets_it
 
 
 def test_an_app_without_a_static_folder_serves_its_own(tmp_path: Path) -> None:
@@ -165,11 +100,3 @@ def test_a_variable_is_not_its_own_switch(tmp_path: Path) -> None:
 
 def test_a_volume_called_mod_may_have_data(tmp_path: Path) -> None:
     assert initialised(tmp_path, compose({"volumes": ["kept:/srv/mod"]})).risks.get("/srv/mod") == "data loss"
-
-
-@pytest.mark.parametrize(
-    ("default", "value"), [("http://localhost:8000", "https://${DOMAIN}"), ("localhost:8000", "${DOMAIN}")]
-)
-def test_a_domain_is_a_url_if_its_default_is_a_url(tmp_path: Path, default: str, value: str) -> None:
-    files = flask("flask", f"{FLASK}os.getenv('APP_DOMAIN', '{default}')")
-    assert initialised(tmp_path, files).app["env"]["APP_DOMAIN"] == value

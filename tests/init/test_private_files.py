@@ -48,12 +48,12 @@ PROJECTS = {
     "app.json": {"Procfile": "web: gunicorn app:app", "app.json": json.dumps({"env": VALUES})},
     "Procfile": {"Procfile": f"web: COLOUR={MARK} gunicorn app:app\nworker: python work.py {MARK}"},
     ".profile": {"Procfile": "web: gunicorn app:app", ".profile": f"export COLOUR={MARK}"},
-    "*.sh": {"Procfile": "web: bash run.sh", "run.sh": f"export COLOUR={MARK}\ngunicorn app:app"},
+    "*.sh": {"Procfile": "web: bash run.sh", "run.sh": f"flask seed {MARK}\ngunicorn app:app"},
     "fly.toml": {"fly.toml": f'env.COLOUR = "{MARK}"'},
     "deploy.yml": {"config/deploy.yml": f"env: {{COLOUR: {MARK}}}"},
     "supervisord.conf": {"supervisord.conf": f"[program:mail]\ncommand=python mail.py {MARK}"},
-    "config.py": {"config.py": f"import os\nos.getenv('SITE_URL', 'http://localhost/{MARK}')\nUPLOAD_DIR = '{MARK}'"},
-    ".env.example": {".env.example": f"APP_URL=http://localhost/{MARK}", "links.py": "read('APP_URL')"},
+    "config.py": {"config.py": f"import os\nos.getenv('STORE', 'postgres://localhost/a?schema={MARK}')"},
+    ".env.example": {".env.example": f"APP_URL=postgres://localhost/a?schema={MARK}", "links.py": "read('APP_URL')"},
 }
 """By the line of .gitignore."""
 APPS = {"Flask": flask("flask\ngunicorn", f"{FLASK}os.getenv('SITE_URL')"), "Django": django(), "image": {}}
@@ -72,7 +72,8 @@ def written_and_printed(folder, files, capsys, *, in_git):
 @pytest.mark.parametrize("app", APPS)
 @pytest.mark.parametrize("rule", PROJECTS)
 def test_the_mark_appears_nowhere(tmp_path, capsys, rule, app):
-    files = APPS[app] | PYTHON_IMAGE | PROJECTS[rule] | {".gitignore": rule}
+    has_image = app == "image" or "compose.yaml" in PROJECTS[rule]
+    files = APPS[app] | (PYTHON_IMAGE if has_image else {}) | PROJECTS[rule] | {".gitignore": rule}
     in_git = app == "Django" and bool(shutil.which("git"))
     assert MARK not in written_and_printed(tmp_path, files, capsys, in_git=in_git)
 
@@ -81,7 +82,7 @@ def test_the_mark_appears_nowhere(tmp_path, capsys, rule, app):
     "rule", [rule for rule in PROJECTS if rule not in ("supervisord.conf", "# env_file", "# references")]
 )
 def test_the_mark_appears_if_git_does_not_ignore_the_file(tmp_path, capsys, rule):
-    files = APPS["Flask"] | PYTHON_IMAGE | PROJECTS[rule]
+    files = APPS["Flask"] | (PYTHON_IMAGE if "compose.yaml" in PROJECTS[rule] else {}) | PROJECTS[rule]
     assert MARK in written_and_printed(tmp_path, files, capsys, in_git=False)
 
 
@@ -90,13 +91,13 @@ def test_private_variables_become_secrets_or_values_of_the_site(tmp_path):
     files = APPS["Flask"] | PYTHON_IMAGE | PROJECTS["prod.env"] | {"prod.env": variables, ".gitignore": "*.env"}
     result = initialised(tmp_path, files)
     assert result.app["secrets"] == ["INVITE_CODE", "STATS_DB_HOST"]
-    assert result.app["env"] == {"STORE": "${DATABASE_URL}", "DEBUG": "0", "SITE_URL": "https://${DOMAIN}"}
+    assert result.app["env"] == {"STORE": "${DATABASE_URL}", "DEBUG": "0"}
     assert any(note.endswith("colonnade secrets import prod.env") for note in result.notes)
 
 
 def test_a_hidden_file_is_listed(tmp_path):
     result = initialised(tmp_path, APPS["Flask"] | PROJECTS["fly.toml"] | {".gitignore": "fly.toml"})
-    assert "# left out: file fly.toml: git ignores it" in result.text
+    assert result.reason("fly.toml").startswith("git ignores it")
 
 
 def test_a_link_does_not_make_a_file_public(tmp_path, capsys):

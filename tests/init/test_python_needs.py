@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.init.projects import FLASK, django, initialised
+from tests.init.projects import FLASK, NODE, django, initialised
 
 MEDIA = "MEDIA_ROOT = TOP / 'files'\nMEDIA_URL = '/f/'\n"
 
@@ -42,29 +42,28 @@ def test_an_application_of_a_subclass(tmp_path: Path) -> None:
     assert initialised(tmp_path, files).app["wsgi"] == "serve:app"
 
 
-@pytest.mark.parametrize(
-    ("url", "risks"), [("'sqlite:///a.db'", ["data loss"]), ("os.getenv('DATABASE_URL', 'sqlite:///a.db')", [])]
-)
-def test_a_database_in_a_file_that_no_variable_replaces(tmp_path: Path, url: str, risks: list[str]) -> None:
-    assert list(initialised(tmp_path, {"app.py": f"{FLASK}connect({url})"}).risks.values()) == risks
-
-
 def test_a_module_that_is_too_deep_for_python_is_skipped(tmp_path: Path) -> None:
     assert initialised(tmp_path, {"app.py": FLASK, "table.py": "1+" * 100_000 + "1"}).app["wsgi"] == "app:app"
 
 
-def test_a_comment_creates_no_extension(tmp_path: Path) -> None:
-    files = {"app.py": FLASK, "tasks.py": "# Create extension schema first\n"}
-    assert "schema" not in str(initialised(tmp_path, files).notes)
+@pytest.mark.parametrize(
+    ("files", "line"),
+    [
+        (django() | {"requirements.txt": "celery[redis]"}, 'worker = "celery -A wiki worker --loglevel info"'),
+        (django() | {"requirements.txt": "django_rq==3"}, 'worker = "python manage.py rqworker default'),
+        ({"app.py": FLASK, "requirements.txt": "Flask-Migrate"}, 'migrate = "flask --app app:app db upgrade"'),
+        ({"app.py": FLASK, "requirements.txt": "psycopg"}, 'migrate = "COMMAND"'),
+        (NODE | {"package.json": '{"dependencies": {"@prisma/client": "7"}}'}, 'migrate = "npx prisma migrate'),
+    ],
+)
+def test_a_usual_tool_is_a_question_unless_the_project_declares_its_command(tmp_path, files, line):
+    result = initialised(tmp_path / "asked", files)
+    assert list(result.risks.values()) == ["failure"] and line in result.text.partition("# open:")[2]
+    assert line not in result.text.partition("# open:")[0]
+    procfile = {"Procfile": "worker: python work.py\nrelease: python migrate.py"}
+    assert initialised(tmp_path / "declared", files | procfile).risks == {}
 
 
-def test_an_extension_that_debian_lacks_is_named(tmp_path: Path) -> None:
-    result = initialised(tmp_path, django() | {"wiki/migrations/a.py": "run('create extension zombodb')"})
-    assert "Debian has no package of the extension zombodb (wiki/migrations/a.py)" in result.notes
-
-
-def test_a_written_dockerfile_makes_no_key_an_open_question(tmp_path: Path) -> None:
-    result = initialised(tmp_path, {**django(), "requirements.txt": "django\npython-ldap\n"})
-    assert result.app["dockerfile"] == "Dockerfile"
-    assert 'DJANGO_SETTINGS_MODULE = "colonnade_settings"  # from the source' in result.text
-    assert "see the open questions" not in result.text
+def test_a_large_project_shows_progress(tmp_path, capsys):
+    initialised(tmp_path, {"app.py": FLASK} | {f"shop/part{number}.py": "" for number in range(300)})
+    assert "reading Python files: 300 of 301\n" in capsys.readouterr().err

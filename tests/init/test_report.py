@@ -9,11 +9,11 @@ import pytest
 from colonnade.cli.init import init
 from colonnade.errors import UserError
 from colonnade.init import questions
-from colonnade.init.node_frameworks import ACTIONS_SECRET
 from colonnade.init.questions import Question, Risk
+from colonnade.init.stacks.node_frameworks import ACTIONS_SECRET
 from colonnade.spec import load
 from colonnade.spec.checks.unanswered import refuse_unanswered
-from tests.init.projects import NODE, compose, initialised, write
+from tests.init.projects import NODE, compose, django, initialised, write
 from tests.sites import ROOT
 
 VOLUMES = [f"v{number}:/srv/exports{number}" for number in range(30)]
@@ -26,7 +26,7 @@ DANGEROUS = compose(
     fill={"build": ".", "command": "npm run seed"},
     wipe={"build": ".", "command": f"npm run wipe {'--all ' * 9}"},
     **SERVICES,
-) | {"README.md": "It has no authentication.", "Dockerfile": "FROM a\nENV ADMIN_PASSWORD=admin\nCMD a"}
+) | {"Dockerfile": "FROM a\nENV ADMIN_PASSWORD=admin\nCMD a"}
 
 
 def printed(folder, files, capsys, monkeypatch, servers=None):
@@ -45,24 +45,24 @@ def test_the_output_fits_a_screen(tmp_path, capsys, monkeypatch, files, count):
     asked = [index for index, line in enumerate(lines) if re.match(r"\d+\. ", line)]
     assert len(asked) == count
     assert all(re.match(r" +\w+ = ", lines[index + 1]) for index in asked)
-    assert (tmp_path / "colonnade.toml").read_text().count("skipped") == 30
+    assert "".join((*lines, (tmp_path / "colonnade.toml").read_text())).count("skipped") == 30
 
 
 def test_a_sixth_question_is_named_and_is_in_the_spec(tmp_path, capsys):
     result = initialised(tmp_path, MANY)
     assert (result.text.count("# open:"), result.state("crontab")) == (6, "open")
-    assert "# open: commands in crontab are not read" in result.text
+    assert "# open: the site does not run the jobs of crontab" in result.text
     assert "\nmore questions in colonnade.toml: crontab\n" in capsys.readouterr().err
 
 
 def test_every_dangerous_entry_blocks_also_after_the_fifth_question(tmp_path, capsys):
     result = initialised(tmp_path, DANGEROUS)
     names = [volume.partition(":")[2] for volume in VOLUMES]
-    names += ["/srv/db", "fill", "wipe", "DISABLE_AUTH", "ADMIN_PASSWORD", "login"]
+    names += ["/srv/db", "fill", "wipe", "DISABLE_AUTH", "ADMIN_PASSWORD"]
     dangerous = {name: risk for name, risk in result.risks.items() if risk not in ("failure", "review")}
     assert sorted(dangerous) == sorted(names)
     assert list(dict.fromkeys(dangerous.values())) == ["data loss", "destructive", "exposure"]
-    assert "36 UNANSWERED lines (2 not shown)" in capsys.readouterr().err
+    assert "35 UNANSWERED lines (1 not shown)" in capsys.readouterr().err
     with pytest.raises(UserError) as caught:
         refuse_unanswered(tmp_path / "colonnade.toml")
     assert all(f" {name} (" in f"{caught.value}{caught.value.detail}" for name in names)
@@ -93,14 +93,14 @@ def test_prose_and_foreign_code_give_no_question(tmp_path):
 
 
 ARGUMENTS = {
-    **{"alias": "reports", "host": "shop.example.org", "version": "3.10", "packages": ["git"]},
-    **dict.fromkeys(("command", "step", "value", "declared", "instead", "steps", "migrate"), 'say "hi"'),
+    **{"alias": "reports", "host": "shop.example.org", "version": "3.10", "needed": "`uv`"},
+    **dict.fromkeys(("command", "step", "value", "declared"), 'say "hi"'),
     **{"folder": "files", "url": "/files/", "variable": "COLOUR", "key": "processes.work", "secrets": ["OTHER"]},
     "secret": ACTIONS_SECRET,
     **{"is_folder": True, "problem": "is empty", "rule": "", "risk": Risk.FAILURE, "module": "a.b", "call": "a(b=...)"},
 }
 QUESTIONS = {name: value for name, value in vars(questions).items() if isinstance(value, Question)} | {
-    name: function(*(ARGUMENTS[parameter] for parameter in inspect.signature(function).parameters))
+    name: function(**{parameter: ARGUMENTS[parameter] for parameter in inspect.signature(function).parameters})
     for name, function in inspect.getmembers(questions, inspect.isfunction)
     if function.__module__ == questions.__name__ and name[0] != "_"
 }
@@ -115,6 +115,9 @@ def test_the_line_can_be_pasted_where_the_question_says(tmp_path, question):
         # A test on machines runs the recipe's lines.
         assert question.line in (ROOT / questions.NEXT_RECIPE).read_text().splitlines()
         return
+    if question is questions.CONFIG_VARS:
+        assert question.line in (ROOT / "docs/environment-variables.md").read_text().splitlines()
+        return
     if question is questions.OTHER_ADAPTER:
         kit = {"package.json": '{"scripts": {"build": "vite build"}, "dependencies": {"@sveltejs/kit": "2"}}'}
         assert initialised(tmp_path, kit | {"svelte.config.js": question.line}).risks == {}
@@ -127,6 +130,24 @@ def test_the_line_can_be_pasted_where_the_question_says(tmp_path, question):
     head = 'name = "shop"\ndomain = "a.example.com"\n[servers]\nall = { a = "203.0.113.2" }\n[apps.web]\npath = "."\n'
     header = "" if table[0] == "[apps.web]" else f"{table[0]}\n"
     line = (
-        question.line.replace("IMAGE:TAG", "shop:1").replace("PORT/", "9200/").replace('"git", "NAME"', '"git", "jq"')
+        question.line.replace("IMAGE:TAG", "shop:1")
+        .replace("PORT/", "9200/")
+        .replace('packages = ["NAME', 'packages = ["jq')
     )
     assert load(write(tmp_path, NODE | {"colonnade.toml": f"{head}{image}{header}{line}\n"})).site.apps
+
+
+def test_the_spec_of_a_usual_django_project_fits_a_screen(tmp_path, capsys):
+    settings = """SECRET_KEY, MAIL_KEY = os.environ["SECRET_KEY"], os.environ["MAIL_KEY"]
+MEDIA_ROOT, MEDIA_URL = TOP / "media", "/media/"
+CELERY_BROKER_URL = os.getenv("CELERY_BROKER_URL")
+"""
+    files = django(settings, "urlpatterns = [path('admin/', admin.site.urls)]") | {
+        "Procfile": "web: gunicorn wiki.wsgi\nworker: celery -A wiki worker\nrelease: python manage.py migrate",
+        "requirements.txt": "django\ncelery\npsycopg",
+    }
+    result = initialised(tmp_path, files)
+    assert len(result.text.splitlines()) <= 25 and "vip" not in result.spec
+    printed = capsys.readouterr().err
+    assert re.search(r"(?m)^read Procfile: \d+ declarations used, 1 open, 1 left out", printed)
+    assert re.search(r"(?m)^1\. .*config vars.*\n +heroku config --json \| colonnade secrets import -$", printed)

@@ -8,7 +8,6 @@ import pytest
 
 from tests.init.projects import (
     FLASK,
-    NODE,
     assert_only_faulty_is_asked,
     compose,
     django,
@@ -53,7 +52,6 @@ PAIRS: list[tuple[str, str, Files, Files]] = [
     ),
     ("ADMIN_USERS", "review", compose({"environment": {"ADMIN_USERS": "a"}}), compose({"environment": {"B": "a"}})),
     ("jobs", "failure", worker("sh -c 'npm run migrate && npm start'"), worker("npm run migrate")),
-    ("login", "exposure", NODE | {"README.md": "Never expose it to the internet."}, NODE | {"README.md": "Expose it."}),
     (
         "/srv/shop",
         "data loss",

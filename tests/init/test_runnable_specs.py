@@ -8,7 +8,7 @@ import tomllib
 import pytest
 
 from colonnade.cli.init import init
-from tests.init.projects import PYTHON_IMAGE, compose, django, flask, initialised, write
+from tests.init.projects import compose, django, flask, initialised, write
 
 SERVER = {"package.json": '{"scripts": {"start": "node server.js"}, "engines": {"node": "22.x"}}', "server.js": ""}
 
@@ -22,23 +22,9 @@ def line_for(result, name):
     return question.rpartition("]: ")[2]
 
 
-def test_a_variable_without_a_value_is_a_comment(tmp_path):
+def test_a_variable_without_a_value_is_not_set(tmp_path):
     result = initialised(tmp_path, flask("flask") | {"settings.py": 'import os\nos.environ["ADMIN_PATH"]'})
-    assert result.app["env"] == {}
-    assert '[apps.web.env]\n# ADMIN_PATH = "VALUE"' in result.text
-    assert result.risks == {"ADMIN_PATH": "failure"}
-
-
-def test_an_empty_secret_with_a_default_is_not_set(tmp_path):
-    files = compose({"environment": {"SMTP_PASSWORD": ""}}) | PYTHON_IMAGE | flask("flask")
-    result = initialised(tmp_path, files | {"mail.py": 'import os\nos.getenv("SMTP_PASSWORD")'})
-    assert (result.app.get("env"), result.risks) == (None, {})
-
-
-def test_the_variables_of_a_second_redis_get_the_sites(tmp_path):
-    source = "".join(f'os.getenv("REDIS_{name}", "x")\n' for name in ("ACTIVITY_URL", "ACTIVITY_PORT", "SENTINEL_URL"))
-    env = initialised(tmp_path, flask("flask") | {"settings.py": source}).app["env"]
-    assert env == {"REDIS_ACTIVITY_URL": "${REDIS_URL}", "REDIS_ACTIVITY_PORT": "${VALKEY_PORT}"}
+    assert ("env" in result.app, result.risks) == (False, {"ADMIN_PATH": "failure"})
 
 
 def test_lines_to_paste_name_the_projects_own_variable_or_a_word_to_replace(tmp_path):
@@ -54,20 +40,10 @@ def test_lines_to_paste_name_the_projects_own_variable_or_a_word_to_replace(tmp_
     ]
 
 
-def test_a_compose_file_for_development_still_names_the_variables(tmp_path):
-    environment = {"FILES": "/var/uploads", "STORE": "mysql+pymysql://a:b@db/c"}
-    web = {"volumes": ["./data:/var/uploads", "./logs:/var/log/shop", ".:/app"], "environment": environment}
-    services = {"db": {"image": "mariadb"}, "owner": {"image": "alpine", "command": "chown -R 1 /var/uploads"}}
-    files = compose(web, **services) | PYTHON_IMAGE | flask("flask")
-    result = initialised(tmp_path, files | {"db.py": 'URL = "sqlite:///a.db"'})
-    assert result.risks.keys() == {"/var/uploads", "sqlite:///a.db", "db"}
-    assert 'set env.FILES to ${UPLOADS} and in [apps.web]: uploads = "uploads"' in result.text
-    assert line_for(result, "sqlite:///a.db") == 'STORE = "${DATABASE_URL}"'
-    assert line_for(result, "db") == 'egress = ["3306/tcp"]'
-
-
 def test_no_place_below_public_uploads_is_suggested(tmp_path):
-    files = compose({"volumes": ["b:/app/exports"]}) | django('MEDIA_ROOT = "images"\nMEDIA_URL = "/images/"')
+    files = {"fly.toml": 'mounts.destination = "/app/exports"'} | django(
+        'MEDIA_ROOT = "images"\nMEDIA_URL = "/images/"'
+    )
     assert line_for(initialised(tmp_path, files), "/app/exports") == 'NAME = "FOLDER"'
 
 
@@ -123,15 +99,9 @@ def test_a_package_with_a_wheel_or_a_substitute_needs_no_image(tmp_path, require
     assert initialised(tmp_path, flask(requirements)).app["wsgi"] == "app:app"
 
 
-def test_the_projects_own_dockerfile_comes_first(tmp_path):
-    dockerfile = 'FROM python:3.12\nEXPOSE 5000\nCMD ["gunicorn", "app:app"]\n'
-    files = flask("mysqlclient") | {"Dockerfile": dockerfile, "alembic.ini": "", "db.py": 'os.environ["DB_HOST"]'}
-    app = initialised(tmp_path / "own", files).app
-    assert (app["dockerfile"], app["port"], app["migrate"]) == ("Dockerfile", 5000, "alembic upgrade head")
-    assert app["env"] == {"DB_HOST": "${DATABASE_HOST}"}
-    assert (tmp_path / "own/Dockerfile").read_text() == dockerfile
-    for_development = files | {"Dockerfile": "FROM python\nCMD flask run --reload"}
-    assert initialised(tmp_path / "dev", for_development).app["dockerfile"] == "colonnade.Dockerfile"
+def test_a_dockerfile_for_development_is_not_overwritten(tmp_path):
+    files = flask("mysqlclient") | {"Dockerfile": "FROM python\nCMD flask run --reload"}
+    assert initialised(tmp_path, files).app["dockerfile"] == "colonnade.Dockerfile"
 
 
 def test_a_project_that_excludes_all_supported_pythons_gets_an_image(tmp_path):

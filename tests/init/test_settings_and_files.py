@@ -27,11 +27,6 @@ def test_a_second_database_does_not_get_the_url_of_the_first(tmp_path: Path) -> 
     assert ("env" in result.app, result.state("SCRATCH_DATABASE_URL")) == (False, "left out")
 
 
-def test_the_only_database_may_have_any_prefix(tmp_path: Path) -> None:
-    result = initialised(tmp_path, {"app.py": f"{FLASK}os.getenv('ACME_DATABASE_URL')"})
-    assert result.app["env"] == {"ACME_DATABASE_URL": "${DATABASE_URL}"}
-
-
 def test_a_scheme_is_no_url(tmp_path: Path) -> None:
     code = f"{FLASK}os.getenv('DRIVER_PREFIX', 'postgresql+asyncpg://')"
     assert "env" not in initialised(tmp_path, {"app.py": code}).app

@@ -8,7 +8,6 @@ import uv
 
 from colonnade.components.app.environment import environment
 from colonnade.design import lay_out
-from colonnade.init.older_settings import settings_findings
 from colonnade.spec import load
 from tests.init.projects import django, initialised
 from tests.sites import VAULT
@@ -98,19 +97,6 @@ SHAPES = {
     "object store": (BUCKET, {"STATIC_URL", "STORAGES.staticfiles.BACKEND", "COLLECTFASTA_ENABLED"}),
 }
 """Each with what must differ besides."""
-OF_RELEASE_4 = """
-import os
-from wiki.settings import *
-CSRF_TRUSTED_ORIGINS = ["https://" + host for host in os.environ["DOMAINS"].split(",")]
-SESSION_COOKIE_SECURE = CSRF_COOKIE_SECURE = True
-DATABASES = {
-    "default": {
-        "ENGINE": "django.db.backends.postgresql",
-        **{key: os.environ["DATABASE_" + key] for key in ("HOST", "PORT", "NAME", "USER", "PASSWORD")},
-        "DISABLE_SERVER_SIDE_CURSORS": True,
-    }
-}
-"""
 
 
 def site_of(folder, settings):
@@ -145,7 +131,6 @@ def test_only_what_the_site_decides_differs(tmp_path, shape):
     assert after["STATIC_URL"] == repr(site.apps[0].static_url)
     assert after["LOGGING.loggers.django.request.handlers"] == "['mail', 'site']"
     assert before["CSRF_TRUSTED_ORIGINS"].strip("[]") in after["CSRF_TRUSTED_ORIGINS"]
-    assert list(settings_findings(site)) == []
 
 
 @pytest.mark.slow
@@ -161,38 +146,8 @@ def test_a_cache_keeps_a_redis_url_that_is_not_the_sites(tmp_path):
 def test_a_pool_of_transactions_turns_server_side_cursors_off(tmp_path):
     site_of(tmp_path, ENVIRON)
     spec = tmp_path / "colonnade.toml"
-    spec.write_text(spec.read_text().replace('pool = "session"', 'pool = "transaction"'))
+    spec.write_text(spec.read_text() + '[apps.web.database]\npool = "transaction"\n')
     assert effective(load(spec).site, "colonnade_settings")["DATABASES.default.DISABLE_SERVER_SIDE_CURSORS"] == "True"
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    ("shape", "lost"),
-    [
-        ("SQLite", "ATOMIC_REQUESTS of your DATABASES, so a request that fails keeps what it wrote"),
-        ("django-environ", "ATOMIC_REQUESTS, CONN_MAX_AGE of"),
-        ("dj-database-url", "CONN_MAX_AGE, CONN_HEALTH_CHECKS of"),
-        ("aliases", "TIME_ZONE, the alias reports, OPTIONS, ENGINE of"),
-    ],
-)
-def test_doctor_names_what_an_older_file_lost_and_its_lines_restore_that(tmp_path, shape, lost):
-    settings, of_shape = SHAPES[shape]
-    site, file = site_of(tmp_path, settings), tmp_path / "colonnade_settings.py"
-    file.write_text(OF_RELEASE_4)
-    findings = list(settings_findings(site))
-    assert findings[0].problem.startswith(f"Django runs without {lost}")
-    file.write_text(OF_RELEASE_4 + "\n".join(finding.hint.partition(": ")[2] for finding in findings))
-    assert list(settings_findings(site)) == []
-    before, after = effective(site, "wiki.settings"), effective(site, "colonnade_settings")
-    assert differences(before, after) <= OF_THE_SITE | of_shape | {"DATABASES.default.DISABLE_SERVER_SIDE_CURSORS"}
-    assert "DATABASES.default.OPTIONS.sslmode" not in after
-    assert before["CSRF_TRUSTED_ORIGINS"].strip("[]") in after["CSRF_TRUSTED_ORIGINS"]
-
-
-def test_doctor_is_silent_if_an_older_file_lost_nothing(tmp_path):
-    site = site_of(tmp_path, BUCKET + 'TIME_ZONE = "UTC"\n')
-    (tmp_path / "colonnade_settings.py").write_text(OF_RELEASE_4)
-    assert list(settings_findings(site)) == []
 
 
 def test_a_second_database_in_sqlite_blocks_the_spec(tmp_path):
@@ -203,13 +158,6 @@ def test_a_second_database_in_sqlite_blocks_the_spec(tmp_path):
 @pytest.mark.slow
 def test_a_key_under_another_name_is_djangos_key(tmp_path):
     site_of(tmp_path, 'SECRET_KEY = os.environ["SECRET"]\n')
-    spec, file = tmp_path / "colonnade.toml", tmp_path / "colonnade_settings.py"
-    listed = spec.read_text()
-    given = listed.replace('secrets = ["SECRET"]', "")
-    spec.write_text(given.replace("[apps.web.env]\n", '[apps.web.env]\nSECRET = "old key"\n'))
+    spec = tmp_path / "colonnade.toml"
+    spec.write_text(spec.read_text().replace('SECRET = "${SECRET_KEY}"', 'SECRET = "old key"'))
     assert effective(load(spec).site, "colonnade_settings")["SECRET_KEY"] == "'old key'"
-    spec.write_text(listed)
-    assert list(settings_findings(load(spec).site)) == []
-    file.write_text(f'{OF_RELEASE_4}SECRET_KEY = os.environ["SECRET_KEY"]\n')
-    (finding,) = settings_findings(load(spec).site)
-    assert finding.hint.endswith('SECRET_KEY = os.environ["SECRET"]')

@@ -21,10 +21,6 @@ QUESTIONS = {
     "NO_SSL": ("review", compose({"environment": {"NO_SSL": "True"}})),
     "SENDER": ("failure", compose({"environment": {"SENDER": "a@example.com"}})),
     "/app/.env": ("failure", compose({"volumes": ["./.env:/app/.env"]})),
-    "sqlite:///a.db": (
-        "data loss",
-        compose({"environment": {"DB_URL": "postgres://db/a"}}) | {"app.py": f"{FLASK}URL = 'sqlite:///a.db'"},
-    ),
     "MEDIA_URL": ("exposure", django("MEDIA_ROOT = 'media'\nMEDIA_URL = '/media/'") | {"deals/models.py": DOCUMENTS}),
 }
 
@@ -39,8 +35,8 @@ def test_it_is_asked(tmp_path: Path, name: str) -> None:
 def test_an_example_gives_only_values_of_the_site(tmp_path: Path, name: str) -> None:
     text = "DB_URL=postgres://localhost/a\nAPP_URL=http://localhost\nLEVEL=debug\nJWT_SECRET=x\nSMTP_PORT=25\nA_KEY=\n"
     result = initialised(tmp_path, NODE | {name: text})
-    assert result.app["env"] == {"DB_URL": "${DATABASE_URL}", "APP_URL": "https://${DOMAIN}"}
-    assert result.risks == {"JWT_SECRET": "review"}
+    assert result.app["env"] == {"DB_URL": "${DATABASE_URL}"}
+    assert result.risks == {"APP_URL": "failure", "JWT_SECRET": "review"}
     assert "firewall" not in result.spec
 
 
@@ -51,9 +47,9 @@ def test_phoenix_never_gets_the_short_key_of_the_site(tmp_path: Path) -> None:
 
 
 def test_a_file_of_a_secret_becomes_its_variable(tmp_path: Path) -> None:
-    variables = {"DB_PASSWORD_FILE": "/run/secrets/a", "MAIL_LOGIN_FILE": "/run/secrets/b"}
-    app = initialised(tmp_path, compose({"environment": variables})).app
-    assert (app["env"], app["secrets"]) == ({"DB_PASSWORD": "${DATABASE_PASSWORD}"}, ["MAIL_LOGIN"])
+    variables = {"DB_HOST": "db", "DB_PASSWORD_FILE": "/run/secrets/a", "MAIL_LOGIN_FILE": "/run/secrets/b"}
+    app = initialised(tmp_path, compose({"environment": variables}, db={"image": "postgres"})).app
+    assert (app["env"]["DB_PASSWORD"], app["secrets"]) == ("${DATABASE_PASSWORD}", ["MAIL_LOGIN"])
 
 
 def test_a_switch_is_no_address(tmp_path: Path) -> None:

@@ -6,7 +6,7 @@ import platform
 import subprocess
 from pathlib import Path
 
-from colonnade.init.node_image import NODE
+from colonnade.init.stacks.node_image import NODE
 from colonnade.operations.deploy.build import conda_forge
 from tests.lab.podman import DEBIAN, has, import_debian
 

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from colonnade.init.compose_file import read_compose
-from colonnade.init.interpolation import assignments
+from colonnade.init.formats.compose_file import read_compose
+from colonnade.init.formats.interpolation import assignments
 from colonnade.lab import apt_sources, host, image
 from tests.init.projects import write
 

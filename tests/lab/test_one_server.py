@@ -33,6 +33,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(1200)]
 
 # What `init` cannot know.
 ANSWERS = """[apps.web]
+health = "/healthz"
 migrate = "python -m guestbook.migrate"
 static = "static"
 uploads = "media"
@@ -63,7 +64,7 @@ def initialized(folder: Path, command: str) -> LabSite:
     shutil.copytree(EXAMPLES / "guestbook", folder, ignore=left_out)
     site = LabSite(folder / "colonnade.toml", command)
     assert "found Starlette: guestbook.main:app" in site.run("init", "--servers", "-", stdin="a 10.0.0.11\n").stderr
-    site.spec.write_text(site.spec.read_text().replace('"/readyz"', '"/healthz"').replace("[apps.web]\n", ANSWERS))
+    site.spec.write_text(site.spec.read_text().replace("[apps.web]\n", ANSWERS))
     renamed(site.spec)
     return site
 

@@ -26,7 +26,7 @@ def test_the_admin_is_served_with_its_static_files_and_its_tables(tmp_path):
     site.run("init")
     spec = site.spec.read_text()
     assert 'dockerfile = "Dockerfile"' in spec
-    site.spec.write_text(re.sub(r"(?m)^vip = .*\n|, [bc] = \"[\d.]+\"", "", spec))
+    site.spec.write_text(re.sub(r", [bc] = \"[\d.]+\"", "", spec))
     renamed(site.spec)
 
     with podman(tmp_path):

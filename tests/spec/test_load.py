@@ -15,7 +15,7 @@ from tests.spec.conftest import ALL, APP, HEAD, Loads, Write
 def test_the_starter_is_a_valid_spec(write: Write) -> None:
     site = load(write(starter())).site
     assert [s.name for s in site.with_role(Role.DB)] == ["db1", "db2", "db3"]
-    assert site.vips[0].owner == "lb1"
+    assert not site.vips
 
 
 def test_the_starters_commented_lines_are_valid_too(write: Write) -> None:
@@ -23,6 +23,7 @@ def test_the_starters_commented_lines_are_valid_too(write: Write) -> None:
     text = "\n".join(line for line in lines if "=" in line or line.startswith("[")).replace("`", "")
     commented = [line for line in text.splitlines() if not line.startswith(("A server", "One", "Three", "cache"))]
     site = load(write("\n".join(commented))).site
+    assert site.vips[0].owner == "lb1"
     assert site.operators == ("198.51.100.0/24",)
     assert site.apps[0].secrets == ("STRIPE_KEY",)
     assert site.option(HaproxyOptions).algorithm == "leastconn"

@@ -12,7 +12,6 @@ from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOp
 from colonnade.cli.common.session import Session, open_session, print_json
 from colonnade.cli.output.doctor import as_document, as_text
 from colonnade.cli.output.findings import exit_code
-from colonnade.init.older_settings import settings_findings
 from colonnade.model.diagnosis import HELP, Diagnosis, as_samples
 from colonnade.model.finding import Finding
 from colonnade.observe.doctor.diagnose import diagnose
@@ -44,7 +43,7 @@ def doctor(
 async def _diagnose(session: Session) -> list[Finding]:
     """Runs all of `doctor`'s checks, saves their metrics on the site, and returns the findings."""
     async with open_fleet(session.site.servers, session.site.access) as fleet:
-        findings = [*await diagnose(session.layout(), fleet), *settings_findings(session.site)]
+        findings = [*await diagnose(session.layout(), fleet)]
         findings += await find_unused_data(session.site, fleet)
         findings += await find_old_pythons(session.site, fleet)
         findings += await find_wrong_settings(session.site, fleet)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import sys
 import tomllib
-from collections.abc import Iterator
 from pathlib import Path
 from posixpath import normpath
 from typing import Annotated
@@ -13,23 +12,20 @@ import typer
 
 from colonnade.cli.common.options import DEFAULT_FILE, OutputOption, YesOption
 from colonnade.cli.common.session import log, print_json
-from colonnade.cli.output.init import as_document, deployment_lines, report
+from colonnade.cli.output.init import as_document, deployment_lines, notes_of, report
 from colonnade.errors import UserError
 from colonnade.init.account import MOST_QUESTIONS, printable
-from colonnade.init.deployment_files import deployment_files
-from colonnade.init.dockerfile import MANIFESTS
-from colonnade.init.found_app import FoundApp
-from colonnade.init.process_options import spread_copies
-from colonnade.init.recognise import recognise
-from colonnade.init.schedulers import place_schedulers
-from colonnade.init.spec_text import SERVERS, spec_text
-from colonnade.init.valid_keys import drop_invalid
-from colonnade.operations.deploy.build.local_databases import local_database_note
+from colonnade.init.project.deployment_files import deployment_files
+from colonnade.init.project.manifests import OF_OTHERS
+from colonnade.init.recognise import Recognised, recognise
+from colonnade.init.translate.draft import Draft
+from colonnade.init.translate.spec_text import SERVERS, spec_text
+from colonnade.init.translate.valid_keys import drop_invalid
 from colonnade.operations.deploy.build.requirements import has_requirements
 from colonnade.spec import starter
 from colonnade.spec.server_list import read_server_list
 from colonnade.spec.suggested_roles import suggest
-from colonnade.spec.template import with_dockerfile, with_servers, without_vip
+from colonnade.spec.template import with_dockerfile, with_servers
 
 NO_APP = (
     "no Django, Flask, FastAPI or other web app was found in {folder}, and no Dockerfile\n"
@@ -55,7 +51,7 @@ FromOption = Annotated[
     typer.Option(
         "--from",
         metavar="FILE",
-        help="read the deployment of this file, such as Procfile or compose.yaml, by its path from the spec's folder",
+        help="read this deployment, such as compose.yaml; Procfile and requirements.txt run Python without its image",
     ),
 ]
 
@@ -68,7 +64,7 @@ def init(
     deployment: FromOption = None,
 ) -> None:
     """Create a colonnade.toml for the app in its folder. Reads the app's source and runs none of it."""
-    table, server_notes, is_one = _server_table(servers) if servers else ("", (), False)
+    table, server_notes = _server_table(servers) if servers else ("", ())
     if table and path.exists():
         _log_notes(server_notes)
         log(f"{path} already exists and is not overwritten: put this in place of its [servers]")
@@ -78,26 +74,28 @@ def init(
             print(table, end="")
         return
     folder = path.absolute().parent
-    app = recognise(folder, deployment and normpath(deployment)) if folder.is_dir() and not path.exists() else None
-    if app:
-        drop_invalid(app, folder)
-        if output == "text" and not yes and sys.stdin.isatty() and sys.stderr.isatty():
-            _ask_dangerous(app)
-            drop_invalid(app, folder)
-        place_schedulers(app)
-        spread_copies(app, _app_servers(table or SERVERS))
-    notes = _notes(path.parent, app) if app else [_no_app(folder)]
-    text = spec_text(starter(), folder.name, app, (*server_notes, *notes)) if app else _starter(folder)
-    text = with_servers(text, table) if table else text
-    _write(path, without_vip(text) if is_one else text)
-    missing = "`domain`" if is_one else "`vip`" if table else "your servers"
-    written = f"wrote {path}: fill in {missing} before you go live"
-    if app:
-        head = (_found(app), *deployment_lines(app, path), *_write_files(path.parent, app), written)
-        log("\n".join(report(head, (*server_notes, *notes), app, path)))
-    else:
+    wanted, app_servers = deployment and normpath(deployment), _app_servers(table or SERVERS)
+    app = recognise(folder, wanted, app_servers, log) if folder.is_dir() and not path.exists() else None
+    written = f"wrote {path}: fill in `domain`{'' if table else ' and your servers'} before you go live"
+    if app is None:
+        notes = [_no_app(folder)]
+        _write(path, with_servers(_starter(folder), table) if table else _starter(folder))
         _log_notes(server_notes)
         log(f"{notes[0]}\n{written}")
+    else:
+        drop_invalid(app.draft, folder)
+        if output == "text" and not yes and sys.stdin.isatty() and sys.stderr.isatty():
+            _ask_dangerous(app.draft)
+            drop_invalid(app.draft, folder)
+        notes = notes_of(app.draft)
+        new_files = {path.parent / name: text for name, text in app.draft.files.items() if not (folder / name).exists()}
+        needed = (f"wrote {file}: the app needs it on the site" for file in new_files)
+        head = (_found(app), *deployment_lines(app), *needed, written)
+        lines, unshown_notes = report(head, (*server_notes, *notes), app.draft, path)
+        _write(path, spec_text(folder.name, table or SERVERS, app.draft, unshown_notes))
+        for file, text in new_files.items():
+            _write(file, text)
+        log("\n".join(lines))
     if output == "json":
         print_json(as_document(path, app, notes))
 
@@ -107,18 +105,17 @@ def _log_notes(notes: tuple[str, ...]) -> None:
         log(f"note: {note}")
 
 
-def _ask_dangerous(app: FoundApp) -> None:
+def _ask_dangerous(draft: Draft) -> None:
     """Asks for yes or no. Dangerous entries after the fifth stay open, and block the spec."""
-    for entry in [entry for entry in app.account.questions if entry.is_dangerous][:MOST_QUESTIONS]:
+    for entry in [entry for entry in draft.account.questions if entry.is_dangerous][:MOST_QUESTIONS]:
         question = str(entry).rpartition("? ")[0]
         entry.answer(typer.confirm(f"{question}?", default=False, err=True))
 
 
-def _server_table(source: Path) -> tuple[str, tuple[str, ...], bool]:
-    """Returns `[servers]` for what the file lists, what was guessed, and whether that is one server."""
-    listing = read_server_list(source)
-    suggestion = suggest(listing)
-    return suggestion.text, suggestion.notes, len(listing.servers) == 1
+def _server_table(source: Path) -> tuple[str, tuple[str, ...]]:
+    """Returns `[servers]` for what the file lists, and notes on what was guessed."""
+    suggestion = suggest(read_server_list(source))
+    return suggestion.text, suggestion.notes
 
 
 def _app_servers(table: str) -> int:
@@ -127,25 +124,17 @@ def _app_servers(table: str) -> int:
     return len({*roles.get("all", ()), *roles.get("app", ())}) or 1
 
 
-def _found(app: FoundApp) -> str:
+def _found(app: Recognised) -> str:
     """Returns the line that names the app's framework and entry point."""
-    keys = app.keys | app.image
+    keys, path = app.draft.keys, app.draft.path
     entry = next(keys[key] for key in ("wsgi", "asgi", "dockerfile", "image", "command") if key in keys)
-    return f"found {app.framework}: {entry}{'' if app.path == '.' else f' in {app.path}'}"
-
-
-def _write_files(folder: Path, app: FoundApp) -> Iterator[str]:
-    """Writes the files that the app needs and lacks, and yields a line for each."""
-    for name, text in app.files.items():
-        if not (folder / name).exists():
-            _write(folder / name, text)
-            yield f"wrote {folder / name}: the app needs it on the site"
+    return printable(f"found {app.framework}: {entry}{'' if path == '.' else f' in {path}'}")
 
 
 def _other_language(folder: Path) -> str | None:
     """Returns the file that shows a project in another language than Python."""
     is_python = any(folder.glob("*.py")) or has_requirements(folder)
-    return None if is_python else next((name for name in MANIFESTS if (folder / name).is_file()), None)
+    return None if is_python else next((name for name in OF_OTHERS if (folder / name).is_file()), None)
 
 
 def _starter(folder: Path) -> str:
@@ -169,12 +158,3 @@ def _write(path: Path, text: str) -> None:
         raise UserError(path.name, "already exists and is not overwritten", "edit it, or name another file") from None
     except OSError as error:
         raise UserError(str(path), f"cannot be written: {error.strerror}", "name a file in a folder of yours") from None
-
-
-def _notes(folder: Path, app: FoundApp) -> list[str]:
-    notes = []
-    if not app.image and not any(map(has_requirements, app.folders(folder))):
-        notes.append("there are no requirements: write the app's packages to requirements.txt")
-    if not app.image and (note := local_database_note(folder / app.path)):
-        notes.append(note)
-    return list(dict.fromkeys(map(printable, (*notes, *app.remarks))))

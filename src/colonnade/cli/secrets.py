@@ -66,7 +66,7 @@ def import_(
     """Set secrets from a .env file or from `heroku config`, and print the names that the spec must list."""
     # The readers of `init` take longer to load than other verbs of `secrets` take.
     from colonnade.design.mail_ports import closed_mail_ports
-    from colonnade.init.config_vars import read_values
+    from colonnade.init.formats.config_vars import read_values
 
     loaded = load(file, environment)
     values = read_values(*_read_source(source))

@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from itertools import accumulate
-from typing import Literal, NamedTuple
+from typing import Literal
 
-from colonnade.init.fields import UNKNOWN, Field
-from colonnade.init.questions import Question, Risk
+from colonnade.init.declarations import Kind
+from colonnade.init.questions import CONFIG_VARS, Question, Risk
 from colonnade.model.plurals import first_few
 
-Kind = Literal[
-    "file", "service", "process", "variable", "volume", "port", "build step", "database", "extension", "setting"
-]
 State = Literal["used", "left out", "open"]
 MOST_QUESTIONS = 5
 LONGEST_NAMES = 60
@@ -29,7 +26,7 @@ class Entry:
     source: str
     """The file that declares it."""
     state: State = "left out"
-    detail: str = UNKNOWN
+    detail: str = ""
     """The spec's key if the entry is used, the reason if it is left out, and the question if it is open."""
     question: Question | None = None
     on_yes: Callable[[], object] | None = None
@@ -72,33 +69,13 @@ class Entry:
         return printable(self.detail if self.question else f"{self.kind} {self.name}{self.origin}: {self.detail}")
 
 
-class _Document(NamedTuple):
-    fields: Field
-    source: str
-    reasons: Mapping[str, str]
-    prefix: str
-
-
 @dataclass(slots=True)
 class Account:
     entries: list[Entry] = field(default_factory=list)
-    _documents: list[_Document] = field(default_factory=list)
 
     def declare(self, kind: Kind, name: str, source: str) -> Entry:
         self.entries.append(Entry(kind, name, source))
         return self.entries[-1]
-
-    def hand_over(self, document: object, source: str, reasons: Mapping[str, str], prefix: str = "") -> Field:
-        """Returns a parsed file as fields for its reader. `reasons` say why keys of these names have no effect."""
-        self._documents.append(_Document(Field(document), source, reasons, prefix))
-        return self._documents[-1].fields
-
-    def close(self) -> None:
-        """Lists each declaration that no reader has taken. After that, every declaration has an entry."""
-        for fields, source, reasons, prefix in self._documents:
-            for name, reason in fields.rest(reasons).items():
-                self.declare("setting", f"{prefix}{name}", source).leave_out(reason)
-        self._documents.clear()
 
     @property
     def unused(self) -> list[Entry]:
@@ -120,7 +97,9 @@ class Account:
     @property
     def questions(self) -> list[Entry]:
         """Returns the open entries, the worst first."""
-        return sorted((entry for entry in self.entries if entry.state == "open"), key=lambda entry: entry.risk)
+        entries = (entry for entry in self.entries if entry.state == "open")
+        # The host's variables may answer other questions.
+        return sorted(entries, key=lambda entry: (entry.risk, entry.question is not CONFIG_VARS))
 
     @property
     def grouped_questions(self) -> list[list[Entry]]:

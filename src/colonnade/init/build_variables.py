@@ -3,70 +3,68 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from pathlib import Path, PurePosixPath
+from pathlib import Path
 
 from colonnade.errors import UserError
-from colonnade.init.dockerfile_syntax import read_instructions
-from colonnade.init.documents import read_text
-from colonnade.init.environment import add_variables
-from colonnade.init.found_app import FoundApp
-from colonnade.init.node_frameworks import SVELTEKIT, Framework
-from colonnade.init.project_texts import read_matching
-from colonnade.init.variable_files import read_variable_file
-from colonnade.init.variables import Variable
+from colonnade.init.declarations import BuildArgument, Declaration, Unused, Variable, variables_in
+from colonnade.init.formats.deployment import Deployment
+from colonnade.init.formats.dockerfile_syntax import read_instructions
+from colonnade.init.formats.variable_files import read_examples, read_variable_file
+from colonnade.init.project.deployment_files import FOR_DEVELOPERS
+from colonnade.init.project.documents import read_text
+from colonnade.init.project.private_files import is_private
+from colonnade.init.project.walk import SKIPPED, nearest, walk
+from colonnade.init.stacks.node_frameworks import SVELTEKIT, Framework
 from colonnade.model.app import App
 from colonnade.model.design import Note
 
 PREFIXES = ("NEXT_PUBLIC_", "VITE_", "REACT_APP_", "VUE_APP_", "GATSBY_")
-ARGUMENTS = "# Each name of build_args in the spec needs a line `ARG NAME` here."
 FOR_PRODUCTION = ".env.production"
 """Bundlers read this file themselves, but the .dockerignore of `init` keeps it from the build."""
 BROWSER_CODE = re.compile(r"(?!.*[._](spec|min|d)\.).*\.([cm]?[jt]sx?|svelte|vue)")
+NOT_SOURCE = {*SKIPPED, "vendor", "spec", "dist", "__tests__", "static", "public"}
 
 
-def prefixes_of(framework: Framework | None) -> tuple[str, ...]:
-    """Returns how the names of the variables begin that the build of this framework compiles in."""
-    return (*PREFIXES, "PUBLIC_") if framework and framework.name == SVELTEKIT else PREFIXES
+def with_compiled_variables(
+    root: Path, framework: Framework | None, of_files: Sequence[Declaration]
+) -> Iterator[Declaration]:
+    """Yields the declarations of an app whose Dockerfile init writes, with its bundler's variables as arguments."""
+    prefixes = (*PREFIXES, "PUBLIC_") if framework and framework.name == SVELTEKIT else PREFIXES
+    of_production = (
+        read_variable_file(root, FOR_PRODUCTION, FOR_PRODUCTION) if (root / FOR_PRODUCTION).is_file() else ()
+    )
+    sources = dict[str, str]()
+    for item in (*of_files, *of_production, *read_examples(root), *_read_by_source(root, prefixes)):
+        if not (isinstance(item, Variable) and item.name.startswith(prefixes)):
+            yield item
+        elif item.name in sources:
+            yield Unused("variable", item.name, item.source, f"{sources[item.name]} declares it too")
+        else:
+            sources[item.name] = item.source
+            yield BuildArgument(item, is_compiled=True)
 
 
-def read_for_build(app: FoundApp, root: Path) -> None:
-    """Adds the variables of .env.production to an app whose Dockerfile init writes for Node.js."""
-    if app.compiled_prefixes and (root / FOR_PRODUCTION).is_file():
-        add_variables(app, root, read_variable_file(app, root, FOR_PRODUCTION, FOR_PRODUCTION))
+def declared_arguments(deployment: Deployment, declared: Sequence[Declaration]) -> list[BuildArgument]:
+    """Returns the bundler's variables for which the project's own Dockerfile has an ARG. They stay in `env` too."""
+    names = argument_names(deployment.text(deployment.dockerfile or ""))
+    names -= {item.variable.name for item in declared if isinstance(item, BuildArgument)}
+    variables = (variable for name, variable in variables_in(declared).items() if name in names)
+    return [BuildArgument(variable, is_compiled=True) for variable in variables if variable.name.startswith(PREFIXES)]
 
 
-def pass_to_build(app: FoundApp, root: Path) -> None:
-    """Lets the build of the app's Dockerfile have the bundler's variables. Call it after all files are read."""
-    file = PurePosixPath(app.path, str(app.image["dockerfile"]))
-    if app.compiled_prefixes:
-        add_variables(app, root, list(_read_by_source(app, root)))
-        app.files[file] = _with_arguments(app.files[file], app.compiled_names)
-        return
-    # The project's own image may read the variable at its start too, so the variable stays in `env`.
-    for name in sorted(argument_names(read_text(root / file)) - app.build_args.keys()):
-        if name.startswith(PREFIXES) and name in app.env and "${" not in app.env[name]:
-            app.put(app.account.declare("build step", f"ARG {name}", str(file)), f"build_args.{name}", app.env[name])
-
-
-def _read_by_source(app: FoundApp, root: Path) -> Iterator[Variable]:
-    """Yields the bundler's variables that the source reads and no file declares. Vercel keeps them elsewhere."""
-    name = rf"(?:{'|'.join(app.compiled_prefixes)})\w+"
-    pattern = re.compile(rf"\benv\.({name})|({name})(?=[\w\s,]*\}}\s*from\s*.\$(?:env|app/env)/)")
-    known = set(app.compiled_names)
-    for source, text in read_matching(root, BROWSER_CODE).items():
-        for match in pattern.finditer(text):
-            if (variable := match[1] or match[2]) not in known:
-                known.add(variable)
-                yield Variable(variable, source)
-
-
-def _with_arguments(dockerfile: str, names: list[str]) -> str:
-    """Returns the Dockerfile with an ARG for each name. The last stage keeps the values, for code that runs later."""
-    arguments = "".join(f"ARG {name}\n" for name in names)
-    kept = "".join(f"ENV {name}=${name}\n" for name in names)
-    return dockerfile.replace(f"{ARGUMENTS}\n", f"{ARGUMENTS}\n{arguments}") + arguments + kept
+def _read_by_source(root: Path, prefixes: tuple[str, ...]) -> Iterator[Variable]:
+    """Yields the bundler's variables that the source reads. Vercel keeps their values outside of the project."""
+    name = rf"(?:{'|'.join(prefixes)})\w+"
+    pattern = re.compile(rf"\benv\.({name})|({name})(?=[\w\s,]{{0,1000}}\}}\s*from\s*.\$(?:env|app/env)/)")
+    paths = (
+        folder / file for folder, _, files in walk(root, NOT_SOURCE) for file in filter(BROWSER_CODE.fullmatch, files)
+    )
+    for path in nearest(paths):
+        source = path.relative_to(root).as_posix()
+        if not FOR_DEVELOPERS.search(source) and not is_private(path):
+            yield from (Variable(match[1] or match[2], source) for match in pattern.finditer(_readable_text(path)))
 
 
 def argument_names(dockerfile: str) -> set[str]:

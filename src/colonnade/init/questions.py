@@ -61,11 +61,6 @@ def lost_files(folder: str) -> Question:
     return _for_key(Risk.DATA_LOSS, text, "uploads", folder)
 
 
-def lost_files_of_variable(variable: str, folder: str) -> Question:
-    text = f"files in {{name}} are lost. Can the app do without them? If not, set env.{variable} to ${{UPLOADS}} and"
-    return _for_key(Risk.DATA_LOSS, text, "uploads", folder)
-
-
 def files_beside_uploads(variable: str, folder: str) -> Question:
     text = "files in {name} are lost. Can the app do without them? If not, move them below uploads, as"
     return _for_key(Risk.DATA_LOSS, text, f"env.{variable}", folder)
@@ -81,16 +76,11 @@ def folder_as_uploads(folder: str) -> Question:
     return _for_key(Risk.DATA_LOSS, text, "uploads", folder)
 
 
-def database_in_file(variable: str, is_folder: bool) -> Question:
+def database_in_file(variable: str, *, is_folder: bool) -> Question:
     """Returns the question about a database that is kept in a file."""
     others = ", and no other files kept there" if is_folder else ""
     text = f"the database {{name}} loses changes on several servers. Is PostgreSQL used{others}? If not, set"
     return _for_key(Risk.DATA_LOSS, text, f"env.{variable}", "${DATABASE_URL}")
-
-
-def engine(variable: str) -> Question:
-    text = "data may go to a file without {name}. Does the app use PostgreSQL anyway? If not, set"
-    return _for_key(Risk.DATA_LOSS, text, f"env.{variable}", "postgres")
 
 
 def sqlite_alias(alias: str) -> Question:
@@ -149,11 +139,6 @@ def public_password(variable: str, secrets: list[str]) -> Question:
     return _for_key(Risk.EXPOSURE, text, "secrets", [*secrets, variable])
 
 
-NO_LOGIN = Question(
-    Risk.EXPOSURE,
-    "the app may have no {name}. Should it be open to everybody? If not, name your address in [access]",
-    'closed = { path = "/", allow = ["198.51.100.7"] }',
-)
 SETTINGS_CLASS = Question(
     Risk.EXPOSURE,
     "{name} overwrites the site's SECRET_KEY and DEBUG. Does your class read them from variables? If not, add to it",
@@ -161,24 +146,23 @@ SETTINGS_CLASS = Question(
 )
 
 
-def other_start(declared: str, instead: str) -> Question:
-    text = f"{{name}} runs {_short(declared)}, and the site {_short(instead)}. Is that the same? If not, replace it"
+def other_start(declared: str) -> Question:
+    text = f"{{name}} runs {_short(declared)}, which is for development. Is the spec's start right? If not, replace it"
     return _for_key(Risk.MISMATCH, text, "command", "COMMAND")
 
 
-def steps_once(steps: str, migrate: str) -> Question:
-    text = f"workers do not run the {{name}}: {_short(steps)}. Run that once at each deploy? Then set"
-    return _for_key(Risk.MISMATCH, text, "migrate", migrate)
+def lacks(key: str, needed: str) -> Question:
+    """Returns the question about a command that the spec has as it is declared, and that cannot work so."""
+    text = f"{{name}} needs {needed}, which a release may lack. Does the command work without? If not, change it"
+    return _for_key(Risk.MISMATCH, text, key, "COMMAND")
 
 
-def background_step(migrate: str) -> Question:
-    text = "a step of {name} ends with `&`, so it may be stopped halfway. Run the steps in turn? Then set"
-    return _for_key(Risk.MISMATCH, text, "migrate", migrate)
-
-
-def steps_not_run(steps: str) -> Question:
-    text = f"the site lacks the {{name}}: {_short(steps)}. Can the app do without? If not, use env, processes or"
-    return _for_key(Risk.MISMATCH, text, "migrate", "COMMAND")
+BACKGROUND_STEP = _for_key(
+    Risk.MISMATCH,
+    "a step of {name} ends with `&`, so it may be stopped halfway. Is that harmless? If not, write `&&` there",
+    "migrate",
+    "COMMAND",
+)
 
 
 def settings_of_worker(module: str) -> Question:
@@ -200,19 +184,31 @@ DYNO = _for_key(
 )
 
 
-def local_default(variable: str) -> Question:
-    text = "links may lead to localhost, the default of {name}. Is it the site's own address? Then set"
+CONFIG_VARS = Question(
+    Risk.FAILURE,
+    "no file has your host's {name}. Does the app run there? Then import them first, and move switches to env",
+    "heroku config --json | colonnade secrets import -",
+)
+
+
+def local_address(variable: str) -> Question:
+    text = "{name} leads to localhost. Is it the site's own address? Then set"
     return _for_key(Risk.FAILURE, text, f"env.{variable}", "https://${DOMAIN}")
+
+
+def of_worker_alone(variable: str) -> Question:
+    text = "processes get the web service's variables, and not {name}. Does it suit both? Then set"
+    return _for_key(Risk.FAILURE, text, f"env.{variable}", "VALUE")
+
+
+def migrations(command: str) -> Question:
+    text = "does the app have database {name}? Then name their command"
+    return _for_key(Risk.FAILURE, text, "migrate", command)
 
 
 def further_database(variable: str, url: str) -> Question:
     text = "the site lacks the database {name}. Can it be a schema? Then add it to database.schemas, and set"
     return _for_key(Risk.FAILURE, text, f"env.{variable}", url)
-
-
-def unreadable(problem: str) -> Question:
-    text = f"{{name}} {problem}. Does it start a worker? Then set"
-    return _for_key(Risk.FAILURE, text, "processes.worker", "COMMAND")
 
 
 def invalid(key: str, rule: str, risk: Risk) -> Question:
@@ -228,7 +224,7 @@ def no_value(variable: str, value: str = "VALUE") -> Question:
 
 
 def no_build_value(variable: str) -> Question:
-    text = "the build has no value for {name}, which every visitor can read. Does the app need one? Then set"
+    text = "the build has no value for {name}, and cannot keep it secret. Does the app need one? Then set"
     return _for_key(Risk.FAILURE, text, f"build_args.{variable}", "VALUE")
 
 
@@ -266,14 +262,7 @@ def no_secret(variable: str, secrets: list[str], risk: Risk = Risk.FAILURE) -> Q
 
 def not_started(key: str, command: str) -> Question:
     text = "the site does not start {name}. Does the app need it? Then set"
-    return _for_key(Risk.FAILURE, text, key, command or "COMMAND")
-
-
-def scheduler_not_started(key: str, command: str) -> Question:
-    """Returns the question about a scheduler that the site does not start."""
-    text = "the site does not start the scheduler {name}. Does it run without end? Then set in [apps.web.processes]"
-    line = f"{key.partition('.')[2]} = {{ command = {json.dumps(command or 'COMMAND')}, once = true }}"
-    return Question(Risk.FAILURE, text, line)
+    return _for_key(Risk.FAILURE, text, key, command)
 
 
 def not_scheduled(command: str) -> Question:
@@ -301,9 +290,12 @@ def other_python(version: str) -> Question:
     return _for_key(Risk.FAILURE, text, "dockerfile", "Dockerfile")
 
 
-def other_package(packages: list[str]) -> Question:
-    text = "only Debian's packages are installed, and not {name}. Does Debian 13 have that program? Then set"
-    return _for_key(Risk.FAILURE, text, "packages", [*packages, "NAME"])
+OTHER_PACKAGE = _for_key(
+    Risk.FAILURE,
+    "only Debian's packages are installed, and not {name}. Does Debian 13 have that program? Then add it",
+    "packages",
+    ["NAME"],
+)
 
 
 def hook(problem: str) -> Question:
@@ -321,11 +313,6 @@ SERVICE = Question(
 )
 
 
-def worker_class(command: str) -> Question:
-    text = "pages may fail without the {name}. Can you add gunicorn to the requirements? Then replace wsgi"
-    return _for_key(Risk.FAILURE, text, "command", command)
-
-
 MYSQL = Question(
     Risk.FAILURE,
     "PostgreSQL replaces {name}. Does the app have a driver for it? If not, run MySQL elsewhere, and set in [firewall]",
@@ -335,12 +322,6 @@ SETTINGS_IGNORED = Question(
     Risk.FAILURE,
     "workers ignore colonnade_settings.py, because {name} is overwritten. Can you replace that line? Then write there",
     'os.environ.setdefault("DJANGO_SETTINGS_MODULE", "colonnade_settings")',
-)
-MIGRATIONS = _for_key(
-    Risk.FAILURE,
-    "does the app have database {name}? Then name their command",
-    "migrate",
-    "COMMAND",
 )
 MIGRATES_AT_START = _for_key(
     Risk.FAILURE, "each worker runs the {name}. Can that step run once instead? Then move it", "migrate", "COMMAND"
@@ -359,7 +340,4 @@ OTHER_IMAGE = _for_key(
 )
 IMAGE_NAME = _for_key(
     Risk.FAILURE, "the image of {name} has a variable in its name. What is the name? Set it", "image", "IMAGE:TAG"
-)
-UNREAD_COMMANDS = _for_key(
-    Risk.REVIEW, "commands in {name} are not read. Does the site need one? Then set", "processes.worker", "COMMAND"
 )

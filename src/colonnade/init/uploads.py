@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from posixpath import join, normpath
 
-from colonnade.init.sources import (
+from colonnade.init.python.sources import (
     Module,
     argument,
     name_of,

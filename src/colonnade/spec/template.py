@@ -20,8 +20,3 @@ def with_dockerfile(text: str) -> str:
     """Return the starter for an app in another language than Python."""
     line = 'dockerfile = "Dockerfile"             # builds a program that serves on $PORT'
     return re.sub(r"^asgi = .*", lambda _: line, text, flags=re.MULTILINE)
-
-
-def without_vip(text: str) -> str:
-    """Removes `vip` from the starter, for one server, from which no address could move."""
-    return re.sub(r"^vip = .*\n", "", text, flags=re.MULTILINE).replace("at the virtual addresses", "at the server")

@@ -50,7 +50,7 @@ def write_release(folder: Path, name: str, release: str) -> None:
 
 def joined(specs: dict[str, str]) -> str:
     """Returns one spec for a folder beside the projects. Of each app, only the name, the path and the host change."""
-    text = re.split(r"(?m)^\[apps\.", specs[SHOPS[0]])[0]
+    text = 'vip = "203.0.113.10"\n' + re.split(r"(?m)^\[apps\.", specs[SHOPS[0]])[0]
     for name, spec in specs.items():
         tables = spec[spec.index("\n[apps.") :].replace("[apps.web", f"[apps.{name}")
         text += re.sub(r'(?m)^path = "\."', f'host = "{host(name)}"\npath = "../{name}"', tables)

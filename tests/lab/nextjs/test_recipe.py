@@ -37,7 +37,7 @@ def write_site(project: Path) -> LabSite:
     (project / "app.json").write_text('{"env": {"NEXT_PUBLIC_TITLE": "shop"}}')
     site = LabSite(project / "colonnade.toml")
     site.run("init")
-    site.spec.write_text(re.sub(r"(?m)^vip = .*\n|, [bc] = \"[\d.]+\"", "", site.spec.read_text()))
+    site.spec.write_text(re.sub(r", [bc] = \"[\d.]+\"", "", site.spec.read_text()))
     renamed(site.spec)
     follow_recipe(project)
     return site

@@ -57,7 +57,8 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabSite]:
     site = LabSite(folder / "colonnade.toml")
     site.run("init", "--yes")
     text = site.spec.read_text().replace('"python manage.py loop"', LOOP)
-    site.spec.write_text(re.sub(r"(?m)^\[apps.web\]$", r"\g<0>\nworkers = 1", text) + DRILL)
+    keys = '[apps.web]\nworkers = 1\nhealth = "/healthz"\n'
+    site.spec.write_text('vip = "203.0.113.10"\n' + text.replace("[apps.web]\n", keys) + DRILL)
     renamed(site.spec)
     with standing(site):
         yield site

@@ -40,7 +40,6 @@ def checked(folder, write, cache):
     ("command", "problem"),
     [
         ("-m manage migrate", "no program -m"),
-        ("python prepare.py && uv run -m manage migrate", "no program uv"),
         ("./bin/missing", "no file ./bin/missing"),
         ("bin/private", "no file bin/private"),
     ],
@@ -60,7 +59,9 @@ def test_a_program_that_only_a_server_can_have_is_a_warning(checked, write):
     assert checked(jobs=jobs, packages=("rsync",)) == []
 
 
-def test_a_program_of_the_requirements_is_accepted(folder):
-    lines = []
-    check_installed(App("web", folder, command="gunicorn shop:app"), lambda: {"gunicorn"}, lines.append)
+def test_a_tool_must_be_in_the_requirements(folder):
+    app, lines = App("web", folder, command="python prepare.py && uv run serve"), []
+    check_installed(app, lambda: {"uv"}, lines.append, has_requirements=True)
     assert lines == []
+    with pytest.raises(UserError, match=r"apps\.web\.command: the app's requirements have no program uv"):
+        check_installed(app, lambda: {"gunicorn"}, lines.append, has_requirements=True)

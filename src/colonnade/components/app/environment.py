@@ -51,7 +51,11 @@ REFERENCES = MappingProxyType(
 """Names that a value of `env` may hold as `${NAME}`, besides the app's secrets."""
 
 FALLBACKS = "SECRET_KEY_FALLBACKS"
-SET = ("DATABASE_URL", "DATABASE_SESSION_URL", "DATABASE_REPLICA_URL", "VALKEY_URL", "REDIS_URL", "SECRET_KEY")
+SET = (
+    *("DATABASE_URL", "DATABASE_SESSION_URL", "DATABASE_REPLICA_URL", "VALKEY_URL", "REDIS_URL", "SECRET_KEY"),
+    *("DATABASE_HOST", "DATABASE_SOCKET_HOST", "DATABASE_PORT", "DATABASE_NAME", "DATABASE_USER", "DATABASE_PASSWORD"),
+    *("REDIS_SOCKET_URL", "DOMAIN", "DOMAINS"),
+)
 """Those that are variables of the application too."""
 
 PLACEHOLDER = "c011ec70" * 8
@@ -143,6 +147,8 @@ def environment(
     passwords = _passwords(vault, app)
     if is_reserve:
         passwords["database_user"] = reserve_of(passwords["database_user"])
+    # An image has the sockets' folders mounted only if its variables refer to them.
+    has_socket = has_socket and (app.image is None or uses_socket(app))
     defaults = values(app, host, passwords, client, has_socket=has_socket)
     secrets = {name: vault.value(name) or "" for name in app.secrets}
     record = [runs_variable(layout, app)] if app.jobs else []

@@ -48,7 +48,8 @@ def _check_python_app(app: App, target: Target, log: Callable[[str], None], cach
     if required.file is not None:
         site.choose(log)
     programs.check_scripts(app, cached(partial(_shipped_files, app)))
-    programs.check_installed(app, cached(partial(_installed_programs, site, log)), log)
+    installed = cached(partial(_installed_programs, site, log))
+    programs.check_installed(app, installed, log, has_requirements=required.file is not None)
     files = tuple(Member(name, app.path / name) for name in tree.entry_files(app) if (app.path / name).is_file())
     if files or app.command is not None:
         tree.check_entry(app, files, None)

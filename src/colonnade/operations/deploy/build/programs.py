@@ -15,7 +15,7 @@ ON_EVERY_SERVER = re.compile(
     r"|ls|find|grep|sed|tar|gzip"
 )
 NOT_ON_SERVERS = re.compile(
-    r"-.*|uvx?|poetry|pipenv|pdm|pip3?|npm|npx|yarn|pnpm|node|gunicorn|uvicorn|daphne|hypercorn|granian|uwsgi"
+    r"uvx?|poetry|pipenv|pdm|pip3?|npm|npx|yarn|pnpm|node|gunicorn|uvicorn|daphne|hypercorn|granian|uwsgi"
     r"|celery|rq|dramatiq|huey_consumer|procrastinate|flask|django-admin|alembic"
 )
 """A server has these programs only if the app's requirements or `packages` bring them."""
@@ -41,16 +41,19 @@ def check_scripts(app: App, shipped: Callable[[], Collection[str]]) -> None:
             raise UserError(where, f"the release has no file {program}", hint)
 
 
-def check_installed(app: App, installed: Callable[[], Collection[str]], log: Callable[[str], None]) -> None:
+def check_installed(
+    app: App, installed: Callable[[], Collection[str]], log: Callable[[str], None], *, has_requirements: bool
+) -> None:
     """Raises UserError for a program that neither the requirements nor a server has, and warns if a server may have it.
 
-    Only a server knows the programs of Debian's `packages`.
+    Only a server knows the programs of Debian's `packages`. An app whose requirements are still to be written gets a
+    warning, as for its imports.
     """
     for where, program in programs_of(app):
         if "/" in program or (app.packages and not program.startswith("-")) or program in installed():
             continue
         problem = f"the app's requirements have no program {program}"
         hint = "add its package to the requirements, or name Debian's package in packages"
-        if NOT_ON_SERVERS.fullmatch(program):
+        if program.startswith("-") or (has_requirements and NOT_ON_SERVERS.fullmatch(program)):
             raise UserError(where, problem, f"correct the command; or {hint}")
         log(f"warning: {where}: {problem}; unless each server has it, {hint}")

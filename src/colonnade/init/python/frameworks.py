@@ -1,0 +1,63 @@
+"""Web frameworks, by the class of their applications."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterable, Mapping
+
+from colonnade.init.python.sources import Module, name_of, origin
+
+KINDS = {
+    "APIFlask": "wsgi",
+    "BlackSheep": "asgi",
+    "Falcon": "wsgi",
+    "Falcon ASGI": "asgi",
+    "FastAPI": "asgi",
+    "Flask": "wsgi",
+    "Litestar": "asgi",
+    "Quart": "asgi",
+    "Starlette": "asgi",
+    "aiohttp": "command",
+}
+"""The key of the spec that starts an app of each framework."""
+CLASSES = {
+    "aiohttp.web.Application": "aiohttp",
+    "blacksheep.Application": "BlackSheep",
+    "blacksheep.server.Application": "BlackSheep",
+    "falcon.API": "Falcon",
+    "falcon.App": "Falcon",
+    "falcon.asgi.App": "Falcon ASGI",
+}
+"""The framework of each application class that is not named after its framework."""
+NAMES = frozenset(name.rpartition(".")[2] for name in CLASSES)
+
+
+def framework(module: Module, call: ast.Call, subclasses: Mapping[str, str]) -> str:
+    """Returns the framework whose application the call makes; empty for other calls."""
+    name = name_of(call.func)
+    name = subclasses.get(name, name)
+    last = name.rpartition(".")[2]
+    if last in NAMES:
+        return CLASSES.get(".".join(origin(module, name))) or CLASSES.get(name, "")
+    return last if last in KINDS else ""
+
+
+def subclasses_in(modules: Iterable[Module]) -> dict[str, str]:
+    """Returns the project's own classes of applications, with the framework's class that each derives from."""
+    classes = (node for module in modules for node in module.tree.body if isinstance(node, ast.ClassDef))
+    bases = ((node.name, name_of(base).rpartition(".")[2]) for node in classes for base in node.bases)
+    return {name: base for name, base in bases if base in KINDS}
+
+
+def entry_point(kind: str, module: str, name: str) -> str:
+    """Returns the value of the key `kind`. aiohttp speaks neither WSGI nor ASGI, and has a server of its own."""
+    if kind != "command":
+        return f"{module}:{name}"
+    imports = f"from aiohttp import web; from {module} import {name.removesuffix('()')}"
+    return f'python -c "{imports}; web.run_app({name}, port=$PORT)"'
+
+
+def runs_when_imported(module: Module) -> bool:
+    """Returns whether importing the module starts a server, so that the spec's command never opens its port."""
+    calls = (node.value for node in module.tree.body if isinstance(node, ast.Expr) and isinstance(node.value, ast.Call))
+    return any(name_of(call.func).endswith("run_app") for call in calls)

@@ -1,0 +1,1 @@
+"""What frameworks and packages fix for all of their projects, as declarations."""

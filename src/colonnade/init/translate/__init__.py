@@ -1,0 +1,1 @@
+"""Translates declarations into the keys of a spec, and gives each declaration its fate."""
