@@ -100,6 +100,16 @@ def test_what_is_sent_before_the_fault_is_noticed_may_be_lost_where_that_takes_t
     assert check(cut, grace=1.0, unnoticed={"another": 4.0}).verdict is Verdict.FAIL
 
 
+def test_a_recovery_may_delete_all_sessions_but_none_from_after_its_end() -> None:
+    def verdict(written: float) -> Verdict:
+        lost = history(
+            wrote(written, written + 1, 1), read(40, 41, None), wrote(42, 43, 1), read(44, 45, 1), faults=[10.0]
+        )
+        return check(replace(lost, injections=(replace(lost.injections[0], fault="recover", healed=30.0),))).verdict
+
+    assert [verdict(1), verdict(20), verdict(31)] == [Verdict.PASS, Verdict.PASS, Verdict.FAIL]
+
+
 def test_just_before_is_less_than_the_grace() -> None:
     edge = history(wrote(8.5, 9.0, 1), read(12, 13, None), faults=[10.0])
     assert check(edge, grace=1.0).verdict is Verdict.FAIL

@@ -144,6 +144,7 @@ def test_the_way_back_loses_nothing_although_it_is_interrupted(pair):
 
 
 def test_a_takeover_after_the_loss_of_all_servers_loses_no_more_than_it_says(pair):
+    pair.said(["psql", "-e", PRODUCTION, "--", "-c", "CREATE SEQUENCE invoices"])
     with pair.visitor(PRODUCTION).writing() as visitor:
         began = time.time()
         until(lambda: pair.replayed(STANDBY) > began, "no WAL", 180)
@@ -160,6 +161,7 @@ def test_a_takeover_after_the_loss_of_all_servers_loses_no_more_than_it_says(pai
     promised = {key for key, at in visitor.written.items() if at < limit}
     assert promised and promised <= set(contents["rows"]) & set(contents["files"])
     assert "Valkey are lost" in said and not contents["cached"]
+    assert "1000001" in pair.said(["psql", "-e", STANDBY, "--", "-Atc", "SELECT nextval('invoices')"])
 
     # The old site returns, and a visitor with an old DNS record asks it from its first moment on.
     with pair.visitor(PRODUCTION).writing(wait=False) as late:

@@ -77,7 +77,10 @@ def check(history: History, grace: float = 0.0, unnoticed: Mapping[str, float] |
 def _allowances(history: History, grace: float, unnoticed: Mapping[str, float]) -> Iterator[Allowance]:
     """Yields, for each fault, the span of time whose writes it may lose."""
     for injection in history.injections:
-        if injection.injected is not None and grace > 0:
+        if injection.injected is not None and injection.fault == "recover":
+            # A recovery that may lose commits deletes all sessions.
+            yield Allowance(-inf, injection.injected, injection.healed or inf)
+        elif injection.injected is not None and grace > 0:
             yield Allowance(
                 injection.injected - grace, injection.injected, injection.injected + unnoticed.get(injection.fault, 0.0)
             )
