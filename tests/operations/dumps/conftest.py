@@ -55,7 +55,6 @@ def session(databases, monkeypatch):
     monkeypatch.setattr(import_export, "find_replica", returning(databases.replica))
     monkeypatch.setattr(import_export, "empty_cache", AsyncMock())
     monkeypatch.setattr(import_export, "_migrate", returning(None))
-    monkeypatch.setattr(copy_data, "_require_stoppable_jobs", returning(None))
     # The site is copied onto itself.
     monkeypatch.setattr(copy_data, "_original", lambda source, target, app: app)
     logged = []
