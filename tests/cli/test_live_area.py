@@ -78,17 +78,17 @@ def left_on_screen(received: str) -> list[str]:
 
 def test_only_remarks_and_results_stay():
     received, _ = in_terminal()
-    assert "… a  500.0 kB of 1.0 MB" in received
+    assert "… a  488 kB of 977 kB" in received
     assert "a: waiting for the migration, " in received
     assert {len(line) for line in re.findall("a: waiting for the new workers[^…]*…", received)} == {79}
-    assert left_on_screen(received) == ["sent: a 1.0 MB", "[a] remark", "web: first result", "web: second result"]
+    assert left_on_screen(received) == ["sent: a 977 kB", "[a] remark", "web: first result", "web: second result"]
     assert received.rfind("\x1b[?25h") > received.rfind("\x1b[?25l"), "the cursor stays hidden"
 
 
 def test_a_pipe_gets_the_results_while_the_terminal_shows_a_wait():
     received, piped = in_terminal(subprocess.PIPE)
     assert piped == b"web: first result\nweb: second result\n"
-    assert left_on_screen(received) == ["sent: a 1.0 MB", "[a] remark"]
+    assert left_on_screen(received) == ["sent: a 977 kB", "[a] remark"]
 
 
 def test_a_silent_command_shows_that_it_works_but_not_over_a_pager() -> None:

@@ -11,15 +11,15 @@ HALF = {"app1": (7_300_000, 15_100_000), "app2": (15_100_000, 15_100_000), "web1
 
 
 def test_in_words() -> None:
-    assert as_line(HALF) == "sent: app1 7.3 MB of 15.1 MB, app2 15.1 MB, web1 0.8 kB of 2.1 kB"
+    assert as_line(HALF) == "sent: app1 7 MB of 14.4 MB, app2 14.4 MB, web1 800 B of 2.1 kB"
 
 
 def test_on_a_terminal_each_server_has_its_line() -> None:
     rows = [line.split() for line in as_rows(HALF)]
     assert rows == [
-        ["…", "app1", "7.3", "MB", "of", "15.1", "MB"],
-        ["✓", "app2", "15.1", "MB"],
-        ["…", "web1", "0.8", "kB", "of", "2.1", "kB"],
+        ["…", "app1", "7", "MB", "of", "14.4", "MB"],
+        ["✓", "app2", "14.4", "MB"],
+        ["…", "web1", "800", "B", "of", "2.1", "kB"],
     ]
 
 
@@ -35,9 +35,9 @@ def test_in_a_pipe_the_end_is_told_and_a_long_upload_now_and_then(
         clock += 10
         sent("app1", 500_000, 1_000_000)
         sent("app1", 600_000, 1_000_000)
-        assert capsys.readouterr().err == "sent: app1 500.0 kB of 1.0 MB\n"
+        assert capsys.readouterr().err == "sent: app1 488 kB of 977 kB\n"
         sent("app1", 1_000_000, 1_000_000)
-    assert capsys.readouterr() == ("", "sent: app1 1.0 MB\n")
+    assert capsys.readouterr() == ("", "sent: app1 977 kB\n")
 
 
 def test_nothing_is_told_of_servers_that_have_it_all(capsys: pytest.CaptureFixture[str]) -> None:

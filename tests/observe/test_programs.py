@@ -48,8 +48,8 @@ def test_each_program_has_one_row_for_all_its_copies():
         },
     )
     assert [" ".join(line.split()) for line in programs_text(programs).splitlines() if "web." in line] == [
-        "web.workers 2 running a, b 2026-01-15 12:05 2 10.0 MB",
-        "web.bot 1 running, 1 standing by b 2026-01-15 12:07 0 80.0 MB",
+        "web.workers 2 running a, b 2026-01-15 12:05 2 9.5 MB",
+        "web.bot 1 running, 1 standing by b 2026-01-15 12:07 0 76.3 MB",
         "web.queue 1 restarting b 9",
         "web.mail scaled to 0",
         "web.tidy waiting a failed 2026-01-15 12:02 2026-01-15 13:00",

@@ -179,10 +179,6 @@ def test_a_refusal_is_the_cause_with_its_page_count_limit_and_key(by, words):
     assert f"a web server had 18 at once, and {limit} is 18, {words}" in cause
 
 
-def test_a_refusal_without_a_logged_reason_is_named_too():
-    assert "on web servers that log no reason yet; try: colonnade apply" in status_of(refused(20, by="")).reasons[1]
-
-
 def test_refusals_are_no_cause_beside_many_errors_or_hung_workers():
     assert "an error in the app" in status_of(refused(20) + requests(500, 20, rate=4)).reasons[1]
     assert "the workers hang" in status_of(refused(20), servers=everywhere_down("app", release="r1")).reasons[1]

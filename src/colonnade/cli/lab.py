@@ -25,9 +25,10 @@ from colonnade.lab.sudo import obtain_root
 from colonnade.model.container_image import SHELL_PACKAGE
 from colonnade.model.resources import Package
 from colonnade.observe.status_json import dashboard_url
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.operations.deploy.build_targets import build_targets
 from colonnade.operations.deploy.connect import bundles
-from colonnade.operations.lab_bucket import enable_buckets, make_up_keys, played_buckets, start_buckets
+from colonnade.operations.lab_bucket import make_up_keys, played_buckets, start_buckets
 from colonnade.operations.own_addresses import require_lab
 from colonnade.spec import Loaded, load
 from colonnade.spec.environments import LAB
@@ -122,8 +123,7 @@ def up(
     loaded = load(file, LAB)
     obtain_root(log)
     require_fit_computer()
-    enable_buckets(loaded.state)
-    make_up_keys(load(file, LAB))
+    make_up_keys(loaded)
     session = open_session(file, LAB)
     rough.smooth(session.site.name)
     if lab.exists(session.site.name):
@@ -234,8 +234,8 @@ def ps(file: FileOption = DEFAULT_FILE, output: OutputOption = "text") -> None:
         )
         return
     for state in machines:
-        memory, uptime = (state.memory or 0) >> 20, state.uptime or 0
-        print(f"{state.name:<12} {state.address:<16} {state.state:<8} {memory:>5} MB {uptime:>6.0f} s")
+        memory, uptime = format_size(state.memory or 0), state.uptime or 0
+        print(f"{state.name:<12} {state.address:<16} {state.state:<8} {memory:>8} {uptime:>6.0f} s")
 
 
 @app.command()

@@ -13,8 +13,3 @@ def counted(number: int, noun: str) -> str:
 def first_few(names: Sequence[str], count: int) -> str:
     """Return `a, b` or `a, b and 3 more`."""
     return ", ".join(names[:count]) + (f" and {len(names) - count} more" if names[count:] else "")
-
-
-def volume(size: int) -> str:
-    """Returns bytes as `31.0 kB` or `7.3 MB`."""
-    return f"{size / 1e6:,.1f} MB" if size >= 1e6 else f"{size / 1e3:.1f} kB"

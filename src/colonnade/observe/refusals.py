@@ -26,17 +26,14 @@ class Refusal:
     """The refused requests for one page and one reason, with the numbers of the latest refusal."""
 
     requests: int
-    page: str = ""
-    """Empty where the log's line has no reason."""
-    count: int = 0
+    page: str
+    count: int
     """The page's requests that one web server had in the workers."""
-    limit: int = 0
-    set_by: str = ""
+    limit: int
+    set_by: str
 
     def __str__(self) -> str:
         refused = f"limit_requests has refused {self.requests:,} {'request' if self.requests == 1 else 'requests'}"
-        if not self.page:
-            return f"{refused}, on web servers that log no reason yet"
         cause = LIMITS[self.set_by][0] if self.set_by in LIMITS else self.set_by
         limit = "its limit for all pages" if self.set_by == OVERLOAD else "its limit"
         numbers = f"a web server had {self.count:,} at once, and {limit} is {self.limit:,}"
@@ -51,16 +48,16 @@ def sum_refusals(logged: Iterable[tuple[int, str, int]]) -> tuple[Refusal, ...]:
     """Adds up refusals by page and reason, the most frequent first. Each has an age, a log's field and a number."""
     sums: dict[tuple[str, str], Refusal] = {}
     for _, text, requests in sorted(logged, reverse=True):
-        refusal = _parse(text, requests)
+        if not (match := FIELD.fullmatch(text)):
+            continue
+        refusal = _parse(match, requests)
         if earlier := sums.get((refusal.page, refusal.set_by)):
             refusal = replace(refusal, requests=earlier.requests + requests)
         sums[refusal.page, refusal.set_by] = refusal
     return tuple(sorted(sums.values(), key=lambda refusal: -refusal.requests))
 
 
-def _parse(text: str, requests: int) -> Refusal:
-    if not (match := FIELD.fullmatch(text)):
-        return Refusal(requests)
+def _parse(match: re.Match[str], requests: int) -> Refusal:
     # Visitors choose the paths, and must not steer a terminal.
     page = match["page"] if match["page"].isprintable() else ascii(match["page"])
     return Refusal(requests, page, int(match["count"]), int(match["limit"]), match["set_by"])

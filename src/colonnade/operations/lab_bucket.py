@@ -16,7 +16,6 @@ from colonnade.operations.deploy.build import conda_forge
 from colonnade.operations.deploy.build.cache import new_folder
 from colonnade.operations.session import Session
 from colonnade.spec import Loaded
-from colonnade.spec.atomic_files import create, private_folder
 from colonnade.spec.lab_buckets import BUCKET_CA, LabBucket, lab_buckets
 from colonnade.spec.lab_network import lab_network
 from colonnade.spec.secrets.store import set_secrets, stored_values
@@ -26,12 +25,6 @@ def played_buckets(loaded: Loaded) -> list[LabBucket]:
     """Returns the buckets of the site and of its standby that are on the lab's S3 server."""
     network = lab_network(loaded.first.site.name)
     return [played for of_site in (loaded, loaded.partner) if of_site for played in lab_buckets(of_site.site, network)]
-
-
-def enable_buckets(state: Path) -> None:
-    """Lets the lab's site have the spec's buckets, from the next time that the spec is loaded."""
-    private_folder(state)
-    create(state / BUCKET_CA, b"")
 
 
 def make_up_keys(loaded: Loaded) -> None:

@@ -15,9 +15,9 @@ from time import monotonic
 
 from colonnade.errors import UserError
 from colonnade.model.durations import describe_length
-from colonnade.model.plurals import volume
 from colonnade.model.probe import Readings
 from colonnade.model.progress import Report, WaitLine, WaitState, silent
+from colonnade.onhost.lib.sizes import format_size
 
 # Seconds before the first line of a wait, and at least between two lines.
 SAY_EVERY = 2.0
@@ -155,7 +155,7 @@ def counting_bytes(report: Report, where: str, what: str) -> Iterator[Count]:
         def count(size: int) -> None:
             nonlocal total
             total += size
-            waiting.what = f"{what}, {volume(total)} so far"
+            waiting.what = f"{what}, {format_size(total)} so far"
 
         yield count
 

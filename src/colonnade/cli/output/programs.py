@@ -10,8 +10,9 @@ from typing import Any
 from colonnade.cli.output.detached import iso_time
 from colonnade.cli.output.live_area import columns
 from colonnade.model.app import App
-from colonnade.model.plurals import first_few, volume
+from colonnade.model.plurals import first_few
 from colonnade.observe.programs import Programs
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.steps.app_programs import Program
 
 HEADINGS = ("WORKERS AND PROCESSES", "STATE", "ON", "SINCE", "RESTARTS", "MEMORY")
@@ -57,7 +58,7 @@ def _cells(copies: Copies) -> tuple[str, ...]:
         _servers([copy for copy in copies if copy[1]["since"]] or copies),
         _local_time(max(program["since"] or 0 for program in programs)),
         str(sum(program["restarts"] for program in programs)),
-        volume(memory) if memory else "",
+        format_size(memory) if memory else "",
     )
 
 

@@ -6,8 +6,8 @@ import sys
 from contextlib import suppress
 
 from colonnade.cli.output import live_area
-from colonnade.model.plurals import volume
 from colonnade.model.progress import TransferProgress
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.remote.waiting import Pace
 
 
@@ -54,4 +54,4 @@ def as_rows(sent: dict[str, tuple[int, int]]) -> list[str]:
 
 def share(has: int, of: int) -> str:
     """Formats how many bytes have arrived, or only the total once all have."""
-    return volume(of) if has >= of else f"{volume(has)} of {volume(of)}"
+    return format_size(of) if has >= of else f"{format_size(has)} of {format_size(of)}"

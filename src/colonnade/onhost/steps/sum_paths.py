@@ -54,7 +54,6 @@ def sum_up(entries: Iterable[Mapping[str, Any]]) -> dict[str, Sums]:
             continue
         _add(tables["paths"], path_name(entry), entry)
         _add(tables["clients"], entry["client"], entry)
-        # Release 0.5.0 logs no user agent.
         if "agent" in entry:
             _add(tables["agents"], entry["agent"][:LONGEST] or "(none)", entry)
     return tables

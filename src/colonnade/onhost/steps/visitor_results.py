@@ -149,10 +149,10 @@ def _is_from_visitor(entry: Document, health_paths: Mapping[str, str]) -> bool:
 
 
 def _refusal(entry: Document) -> str:
-    """Returns the reason that the local proxy has logged, or only its word for a refusal, as 0.6.0 logs it."""
+    """Returns the reason that the local proxy has logged for a refusal."""
     if entry.get("worker", "").partition(" ")[0] != REFUSED_BY_PROXY:
         return ""
-    reason: str = entry.get("refusal") or REFUSED_BY_PROXY
+    reason: str = entry.get("refusal", "")
     return reason[: 2 * LONGEST]
 
 

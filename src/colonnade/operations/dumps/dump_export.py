@@ -66,9 +66,6 @@ def copy_database(remote: Remote, name: str) -> Database:
 async def open_copy(remote: Remote, app: str, log: Log) -> tuple[Database, Relations]:
     """Returns the app's database of the copy beside, and warns of the rows that the copy lacks."""
     copy = copy_database(remote, app)
-    if await replace(copy, head=b"").ask("SELECT pg_is_in_recovery()") == "t":
-        problem = "an older program has made the copy, and a dump of it may hang"
-        raise UserError(remote.server.name, problem, "colonnade apply, and restore again")
     relations = await copy.relations()
     if relations.unlogged:
         log(f"warning: backups have no data of what is unlogged: {', '.join(relations.unlogged)}")

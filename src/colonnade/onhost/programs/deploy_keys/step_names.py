@@ -25,8 +25,7 @@ from colonnade.onhost.steps import (
     visitor_results,
 )
 
-# A key and a server may have different versions of colonnade, so a request names a step by a verb and an `op` that
-# never change. The names of the step's parameters are part of that protocol too.
+# A request names a step by a verb, which the grant allows or refuses, and an `op`.
 NAMES: dict[Callable[..., object], tuple[str, str]] = {
     lock.hold_lock: ("lock", ""),
     change_number.raise_number: ("number", ""),
