@@ -63,23 +63,6 @@ class Process:
     """The app's value counts when None."""
     health: str | None = None
     """A command that exits with 0 while an instance works."""
-    stated: frozenset[str] = field(default=frozenset(), compare=False)
-    """The keys that the spec gives a value."""
-    is_older: bool = False
-    """It ran on this site before 0.4. Only a layout knows that: see design/older_defaults.py."""
-
-    @property
-    def overlaps(self) -> bool:
-        """Returns `overlap`, whose default is false for an older process."""
-        return self.overlap and not self._has_older_default("overlap")
-
-    @property
-    def may_exit(self) -> bool:
-        """Returns whether it passes a deploy's checks although it keeps exiting with 0."""
-        return self._has_older_default("settle")
-
-    def _has_older_default(self, key: str) -> bool:
-        return self.is_older and not self.once and key not in self.stated
 
 
 @dataclass(frozen=True, slots=True)
@@ -306,18 +289,11 @@ class App:
     """Ports are derived from it. In a layout it stays with the app's name: see design/ports.py."""
     renamed_to: str | None = None
     """The name of its table in the spec, where that is not `name`. It must never reach a server."""
-    is_older: bool = False
-    """It ran on this site before 0.4. Only a layout knows that: see design/older_defaults.py."""
 
     @property
     def asks_for_var_tmp(self) -> bool:
         """Returns whether a variable such as TMPDIR asks for files that are too large for memory."""
         return self.tmp_size is None and any(value.startswith(VAR_TMP) for _, value in self.env)
-
-    @property
-    def keeps_var_tmp(self) -> bool:
-        """Returns whether its /var/tmp is on the disk because it was there before 0.4."""
-        return self.is_older and self.tmp_size is None
 
     @property
     def has_deploy_account(self) -> bool:

@@ -190,7 +190,7 @@ def _database(app: str, table: DatabaseTable) -> Database:
 def _process(name: str, table: ProcessTable, app: AppTable) -> Process:
     """Builds a process. The defaults of `once` and `stop_signal` follow from its name and command."""
     defaults = {"once": runs_schedule(name, table.command), "stop_signal": stop_signal_of(table.command)}
-    process = Process(name, **defaults | table.model_dump(exclude_none=True), stated=frozenset(table.model_fields_set))
+    process = Process(name, **defaults | table.model_dump(exclude_none=True))
     if process.once:
         return replace(process, overlap=True)
     # No deploy waits for such a process, so a long time costs nothing.

@@ -18,7 +18,7 @@ HEALTH_LIMIT = 60
 
 def process_index(app: App, process: Process, server: Server) -> ProcessIndex:
     """Returns the process's entry in a generation's index: its count, its overlap and its health command."""
-    index: ProcessIndex = {"count": process.count, "overlap": process.overlaps}
+    index: ProcessIndex = {"count": process.count, "overlap": process.overlap}
     if restarts_after_failover(app, process):
         index["restart_after_failover"] = True
     if process.health:

@@ -100,7 +100,7 @@ def _release_grant(app: App, runs: bool) -> ReleaseGrant:
         }
         for generation in ((0, 1) if runs else ())
     ]
-    return {"generations": generations, "processes": processes, "group": account(app.name), "runtime": app.runtime}
+    return {"generations": generations, "group": account(app.name), "runtime": app.runtime}
 
 
 def _drain_scripts(layout: Layout, web: Server, app: App) -> Scripts:

@@ -79,7 +79,7 @@ class LiveApp(TypedDict):
 
 
 @one_at_a_time()
-def survey(app: str, generations: Sequence[Sequence[str]], processes: Sequence[str]) -> Survey | None:
+def survey(app: str, generations: Sequence[Sequence[str]]) -> Survey | None:
     """Returns the app's releases and workers, or None if no apply has made the app's folders yet."""
     root, needed = root_of(app), ("releases", "workers") if generations else ("releases",)
     if not all(os.path.isdir(f"{root}/{folder}") for folder in needed):

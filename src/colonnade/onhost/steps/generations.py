@@ -45,7 +45,6 @@ def start_release(
     app: str,
     release: str,
     names: Sequence[str],
-    processes: Sequence[str],
     fresh: bool,
     settings: str = "",
     command: str = "",

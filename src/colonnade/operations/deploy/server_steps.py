@@ -101,15 +101,10 @@ class AppServers:
         numbers = range(1, self.app.workers + 1)
         return tuple(tuple(instance_name(worker, slot) for worker in numbers) for slot in (0, 1))
 
-    @property
-    def processes(self) -> tuple[str, ...]:
-        """Returns the units of the app's background processes."""
-        return process_units(self.app)
-
     def units(self, slot: int) -> tuple[str, ...]:
         """Returns the units that run a release on an app server."""
         numbers = range(1, self.app.workers + 1)
-        return (*(unit(self.app, worker, slot) for worker in numbers), *self.processes)
+        return (*(unit(self.app, worker, slot) for worker in numbers), *process_units(self.app))
 
     def _answering(self, role: Role) -> tuple[Server, ...]:
         return tuple(server for server in self.layout.with_role(role) if server.name in self.fleet.remotes)
@@ -155,8 +150,8 @@ class AppServers:
         async def survey_server(remote: Remote) -> ServerAppState:
             # While `apply` removes a role, the layout still has that role, and the connection has not.
             server = self.layout.site.by_name[remote.server.name]
-            generations, processes = (self.slots, self.processes) if server.has(Role.APP) else ((), ())
-            if (answer := await self._ask(remote, survey, generations, processes)) is None:
+            generations = self.slots if server.has(Role.APP) else ()
+            if (answer := await self._ask(remote, survey, generations)) is None:
                 raise UserError(server.name, f"nothing is set up for {self.app.name} yet", "colonnade apply")
             return from_answer(server, answer)
 
@@ -199,7 +194,7 @@ class AppServers:
             await self.on(server, start_process, switch.process, command)
             return
         patient = self.waiting(self.app.drain + AROUND_STOP)
-        await patient.on(server, start_release, release, names, self.processes, switch.fresh, settings, command)
+        await patient.on(server, start_release, release, names, switch.fresh, settings, command)
 
     async def start_workers(self, switch: Switch, command: str) -> None:
         release, settings = switch.generation

@@ -126,7 +126,7 @@ def workers_call(app: str, granted: ReleaseGrant, request: Document) -> partial[
     match request["op"]:
         case "survey":
             slots = [workers["names"] for workers in granted["generations"]]
-            return partial(app_survey.survey, app, slots, granted["processes"])
+            return partial(app_survey.survey, app, slots)
         case "look":
             return partial(app_survey.read_states, app, granted_workers(granted, "units", request)["units"])
         case "why":
@@ -141,7 +141,7 @@ def workers_call(app: str, granted: ReleaseGrant, request: Document) -> partial[
         case "turn":
             names, name = granted_workers(granted, "names", request)["names"], release_or_none(request["release"])
             fresh = bool(request.get("fresh"))
-            return partial(generations.start_release, app, name, names, granted["processes"], fresh, "", command)
+            return partial(generations.start_release, app, name, names, fresh, "", command)
         case "retire":
             workers = granted_workers(granted, "names", request)
             return partial(

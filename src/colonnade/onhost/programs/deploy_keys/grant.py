@@ -41,7 +41,6 @@ class Workers(TypedDict):
 
 class ReleaseGrant(TypedDict):
     generations: Sequence[Workers]
-    processes: Sequence[str]
     group: str
     runtime: str
 
