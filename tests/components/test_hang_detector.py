@@ -169,3 +169,21 @@ def test_spares_a_primary_that_no_replica_is_known_to_replace(settings: Settings
     os.mkfifo("pg_wal")
     Detector({**settings, "frozen_after": 0.2}).check(COMMIT)
     assert ran(settings) == ""
+
+
+def test_spares_a_primary_whose_storage_has_stalled_together_with_that_of_etcd(settings: Settings, monkeypatch):
+    """etcd answers again when the storage works again, a moment before PostgreSQL does."""
+    detector = Detector({**settings, "frozen_after": 0.2})
+    read_keys, failures = detector.etcd.keys, [OSError("no majority of etcd answers")]
+
+    def keys(prefix):
+        if failures:
+            raise failures.pop()
+        return read_keys(prefix)
+
+    monkeypatch.setattr(detector.etcd, "keys", keys)
+    os.mkfifo("pg_wal")
+    detector.check(COMMIT)
+    assert ran(settings) == ""
+    detector.check(COMMIT)
+    assert "kill --signal=KILL patroni.service" in ran(settings)

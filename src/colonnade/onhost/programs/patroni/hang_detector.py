@@ -13,7 +13,6 @@ import pwd
 import re
 import subprocess
 import time
-from contextlib import suppress
 from itertools import count
 from typing import NamedTuple, TypedDict
 
@@ -105,6 +104,12 @@ def can_take_over(member: Json) -> bool:
     return member["state"] == "running" and not tags.get("nofailover") and not tags.get("corrupt")
 
 
+def has_successor(keys: dict[str, Key], server: str) -> bool:
+    """Returns whether a replica can take over. Otherwise a kill only adds a crash recovery on the same disk."""
+    others = (key for name, key in keys.items() if name.startswith("members/") and name != f"members/{server}")
+    return any(can_take_over(member.record) for member in others)
+
+
 def main() -> None:
     settings: Settings = read_settings()
     # Once: to change the user waits for all threads, also for a thread that waits for the disk.
@@ -133,14 +138,13 @@ class Detector:
             return
         session = Session(self.settings["socket"])
         login = Probe(data, session, query)
-        is_hung = self.await_verdict(login)
+        if keys := self.await_freeze(login):
+            self.replace_primary(keys, login)
         # An error is an answer too, such as "too many clients".
         if login.has_succeeded:
             self.keep(session)
         else:
             session.close()
-        if is_hung and is_primary(data):
-            self.replace_primary()
 
     def keep(self, session: Session | None) -> None:
         """Keeps `session` open, and closes the session that was kept before."""
@@ -148,19 +152,28 @@ class Detector:
             self.session.close()
         self.session = session
 
-    def await_verdict(self, login: Probe) -> bool:
-        """Waits until the login has an answer or the primary is frozen. Returns whether the primary is frozen."""
+    def await_freeze(self, login: Probe) -> dict[str, Key]:
+        """Waits until the login has an answer. If the primary is frozen instead, returns Patroni's keys of that moment.
+
+        While etcd is silent, all servers may wait for the same storage. The next check then counts from zero.
+        """
         frozen_after = self.settings["frozen_after"]
         started = last_commit = last_advance = time.monotonic()
         position = 0
         commit: Probe | None = None
         is_logged = False
+        frozen: dict[str, Key] = {}
         while not login.wait(until_next_look(time.monotonic() - started, frozen_after)):
             if self.session and (not commit or commit.wait(0)):
                 if commit and commit.has_succeeded:
                     last_commit = time.monotonic()
                 commit = Probe(self.settings["data"], self.session, COMMIT_IF_WAL_WAITS)
-            newest = self.read_wal_position()
+            try:
+                keys = self.etcd.keys(self.prefix)
+            except OSError as error:
+                warn(str(error))
+                break
+            newest = wal_position(keys, self.settings["server"])
             now = time.monotonic()
             if position and newest > position:
                 last_advance = now
@@ -168,23 +181,22 @@ class Detector:
             is_working = has_run(*login.postmaster_statuses())
             evidence = Evidence(now - started, now - last_commit, now - last_advance, is_working)
             if is_frozen(evidence, frozen_after):
+                frozen = keys
                 break
             if evidence.waited >= frozen_after and not is_logged:
                 warn(SLOW.format(seconds=frozen_after))
                 is_logged = True
         if commit and not commit.wait(0):
             self.keep(None)
-        return not login.wait(0)
+        return frozen
 
-    def read_wal_position(self) -> int:
-        with suppress(OSError):
-            return wal_position(self.etcd.keys(self.prefix), self.settings["server"])
-        return 0
-
-    def replace_primary(self) -> None:
+    def replace_primary(self, keys: dict[str, Key], login: Probe) -> None:
         """Kills Patroni's unit and deletes its leader key. Only warns if there is no successor."""
+        # The look at the data folder may wait for the disk, so the login is asked after it.
+        if not is_primary(self.settings["data"]) or login.wait(0):
+            return
         seconds = self.settings["frozen_after"]
-        if not self.has_successor():
+        if not has_successor(keys, self.settings["server"]):
             warn(SPARED.format(seconds=seconds))
             return
         warn(KILLING.format(seconds=seconds))
@@ -195,13 +207,3 @@ class Detector:
             self.etcd.change_if([has_value(leader, self.settings["server"])], deleting(leader))
         except OSError as error:
             warn(f"the lease ends by itself: {error}")
-
-    def has_successor(self) -> bool:
-        """Returns whether a replica can take over. Otherwise a kill only adds a crash recovery on the same disk."""
-        try:
-            members = self.etcd.keys(f"{self.prefix}members/")
-        except OSError as error:
-            warn(str(error))
-            return False
-        members.pop(self.settings["server"], None)
-        return any(can_take_over(member.record) for member in members.values())
