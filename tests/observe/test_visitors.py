@@ -98,6 +98,8 @@ def test_the_head_of_a_queue_for_a_lock_is_the_cause_of_full_connections():
         "likely cause: queries wait for a lock of process 7 (psql, idle in transaction for 30 s); "
         "try: colonnade psql --admin -- -c 'SELECT pg_terminate_backend(7)'",
     )
+    committing = replace(console, state="active", awaits_replica=True)
+    assert status_of(DEAD, [*queue, committing]).reasons[1].endswith("wait until a replica has confirmed its commit")
 
 
 @pytest.mark.parametrize(

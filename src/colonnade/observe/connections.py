@@ -26,6 +26,8 @@ class Connection:
     query: str
     waits_for: Sequence[int]
     """The processes that are ahead of it for a lock."""
+    awaits_replica: bool = False
+    """Its commit waits for a replica. Ending the connection would make that commit visible."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,6 +82,8 @@ def lock_holder(connections: Sequence[Connection], seconds: float = 0) -> Connec
 
 def command_to_end(site: Site, connection: Connection) -> str:
     """Returns the command that closes a connection, and rolls its transaction back."""
+    if connection.awaits_replica:
+        return "wait until a replica has confirmed its commit"
     statement = f"-c 'SELECT pg_terminate_backend({connection.pid})'"
     if connection.is_on_replica:
         # `psql --replica` may choose another replica.

@@ -11,6 +11,7 @@ SELECT
         'state', coalesce(activity.state, 'starting'),
         'seconds', round(extract(EPOCH FROM clock_timestamp() - coalesce(activity.state_change, now())), 1),
         'query', left(activity.query, 1000),
+        'awaits_replica', activity.wait_event IS NOT DISTINCT FROM 'SyncRep',
         'waits_for', CASE WHEN activity.wait_event_type = 'Lock' THEN pg_blocking_pids(activity.pid) ELSE '{}' END
     ) AS connection_json
 FROM pg_stat_activity AS activity

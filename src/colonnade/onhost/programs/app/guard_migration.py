@@ -11,11 +11,13 @@ from __future__ import annotations
 import asyncio
 import json
 import signal
+import time
 from contextlib import suppress
 from typing import Any
 
 from colonnade.onhost.lib.own_files import read_sql
 from colonnade.onhost.lib.role_names import reserve_of
+from colonnade.onhost.lib.sessions import ending_sessions
 from colonnade.onhost.lib.systemd import notify
 from colonnade.onhost.programs.app.choose_role import choose_role
 from colonnade.onhost.programs.app.guard_database import Database
@@ -32,7 +34,9 @@ WAITS = read_sql(__name__, "lock-waits.sql")
 # Without pg_locks, which briefly stops all who take a lock.
 WAITING = "SELECT pid FROM pg_stat_activity WHERE pid = any(%(pids)s) AND wait_event_type = 'Lock'"
 WRITERS = read_sql(__name__, "possible-writers.sql")
-END = read_sql(__name__, "end-migration.sql")
+END = ending_sessions(read_sql(__name__, "end-migration.sql"), 2000)
+# Seconds for which a process that commits is awaited.
+COMMIT_SECONDS = 2
 
 
 def holds_others_up(wait: dict[str, Any]) -> bool:
@@ -116,7 +120,11 @@ class Guard:
     async def _end_processes(self) -> bool:
         """Returns whether none is left."""
         roles = [self.app, reserve_of(self.app)]
-        await self.cluster.rows(END, roles=roles)
+        deadline = time.monotonic() + COMMIT_SECONDS
+        while time.monotonic() < deadline:
+            if all(row["has_ended"] for row in await self.cluster.rows(END, roles=roles) or ()):
+                break
+            await asyncio.sleep(POLL_SECONDS)
         return await self.cluster.rows(END, roles=roles) == []
 
 

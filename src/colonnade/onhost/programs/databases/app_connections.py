@@ -7,10 +7,11 @@ from contextlib import closing, contextmanager
 from typing import Any
 
 from colonnade.onhost.lib.own_files import read_sql
+from colonnade.onhost.lib.sessions import ending_sessions
 from colonnade.onhost.programs.databases.long_work import Connection, longest_wait
 
 CONNECTIONS = read_sql(__name__, "app-connections.sql")
-END_CONNECTION = read_sql(__name__, "end-connection.sql")
+END_CONNECTION = ending_sessions(read_sql(__name__, "end-connection.sql"))
 OPTIONS = "-c statement_timeout=5s -c search_path=pg_catalog"
 
 
@@ -45,6 +46,6 @@ def read_limit(cursor: Any, app: str) -> int:
 
 
 def end_connection(cursor: Any, connection: Connection) -> bool:
-    """Ends the connection, and never only its query: a cancelled wait for a replica would acknowledge its commit."""
+    """Ends the connection unless it commits. A cancelled query could instead be a commit that no replica has."""
     cursor.execute(END_CONNECTION, {"pid": connection.pid, "since": connection.since})
-    return bool(cursor.fetchall() == [(True,)])
+    return bool(cursor.fetchall() == [(connection.pid, True)])

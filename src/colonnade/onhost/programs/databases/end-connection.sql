@@ -1,4 +1,4 @@
--- Ends a connection, unless it has gone on to another statement since it was judged.
-SELECT pg_terminate_backend(pid) AS has_ended
+-- The connection to end, unless it has gone on to another statement since it was judged.
+SELECT pid
 FROM pg_stat_activity
 WHERE pid = %(pid)s AND state_change = %(since)s::timestamptz

@@ -8,16 +8,15 @@ from __future__ import annotations
 
 import os
 import re
-import signal
 import subprocess
 import time
 from collections.abc import Collection, Iterable
-from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import NamedTuple, TypedDict
 
 from colonnade.onhost.lib.commands import output_of
 from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.sessions import ending_sessions
 from colonnade.onhost.lib.systemd import warn
 
 # Seconds.
@@ -111,10 +110,12 @@ def answering(addresses: Iterable[str]) -> set[str]:
 
 
 def end_sessions(peers: Collection[str]) -> None:
-    """Ends the sessions of these clients with SIGTERM, as pg_terminate_backend does, but without a free connection."""
+    """Ends the sessions of these clients. The next check finds a session again that has not ended."""
     for line in sockets("--processes") if peers else ():
         peer, pids = line.split()[3], re.findall(r'"postgres",pid=(\d+)', line)
         if peer in peers and len(pids) == 1:
-            warn(f"ending the session of {peer}, process {pids[0]}: its server does not answer")
-            with suppress(ProcessLookupError):
-                os.kill(int(pids[0]), signal.SIGTERM)
+            try:
+                if output_of("psql", "-AtqX", "-c", ending_sessions(pids[0]), timeout=COMMAND).endswith("|t\n"):
+                    warn(f"ending the session of {peer}, process {pids[0]}: its server does not answer")
+            except subprocess.SubprocessError as error:
+                warn(f"cannot end the session of {peer}: {error}")
