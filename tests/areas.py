@@ -368,8 +368,8 @@ AREAS = {
     ),
     "programs": Area(Cost(20, 7.2), "lab/programs", "components/databases onhost/programs/databases/apply_roles"),
     "promotion": Area(
-        Cost(13, 4.8),
-        _in("daemons", "etcd_member promotion resets pool query_watch tools sockets")
+        Cost(17, 4.8),
+        _in("daemons", "etcd_member promotion resets elections unconfirmed_commits pool query_watch tools sockets")
         + _in("lab/healing", "hang_detector failover former_primary")
         + _in("lab", "hang_detector_disk"),
         "onhost/programs/patroni/election onhost/programs/patroni/forks onhost/programs/patroni/stalls "
@@ -378,7 +378,7 @@ AREAS = {
         "onhost/programs/patroni/forget onhost/steps/patroni_keys "
         "onhost/programs/patroni/hang_detector onhost/programs/patroni/rewind "
         "onhost/programs/patroni/commit_probe onhost/programs/patroni/launcher onhost/programs/etcd/crashes "
-        "onhost/programs/pgbouncer/reconnect",
+        "onhost/programs/pgbouncer/reconnect onhost/programs/patroni/stamps onhost/lib/sessions",
     ),
     "reads": Area(
         Cost(12, 9.0),

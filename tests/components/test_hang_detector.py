@@ -158,6 +158,7 @@ def test_kills_a_primary_whose_disk_hangs_and_leaves_the_lease_of_another(settin
         "",
         '{"state": "starting"}',
         '{"state": "running", "tags": {"nofailover": true}}',
+        '{"state": "running", "tags": {"reset": true}}',
         '{"state": "running", "tags": {"corrupt": {"global/1262": 0}}}',
     ],
 )

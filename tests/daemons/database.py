@@ -11,7 +11,7 @@ from pathlib import Path
 
 from colonnade.components.patroni.configuration import CONFIG
 from colonnade.components.patroni.drains import FOLDER
-from colonnade.onhost.lib.patroni import CAUGHT_UP, CAUGHT_UP_FILE
+from colonnade.onhost.lib.patroni import BAR_FILE
 from tests.daemons.servers import AS_POSTGRES, Container, containers, designed_site
 from tests.lab.waiting import until
 from tests.postgres_paths import DATA
@@ -82,17 +82,7 @@ class Database:
         wanted = len(replicas) if synchronous is None else synchronous
         if replicas:
             until(lambda: (sync := self.sync())[0] == primary.name and len(sync[1]) == wanted, "/sync is not whole", 60)
-            self.tag_as_caught_up()
         return primary, *sorted(replicas, key=lambda member: member.name not in self.sync()[1])
-
-    def tag_as_caught_up(self) -> None:
-        """Does what `heal` does after a boot, which most of these tests do not start."""
-        for member in self.members.values():
-            if not member.succeeds(f"test -e {CAUGHT_UP_FILE}"):
-                member.write(CAUGHT_UP_FILE, json.dumps({"tags": {CAUGHT_UP: True}}))
-                member.run("systemctl reload patroni.service")
-        for member in self.members.values():
-            until(lambda member=member: CAUGHT_UP in self.status(member).get("tags", {}), "a tag is missing")
 
     def start(self, member: Container) -> None:
         member.start("patroni", f"{AS_POSTGRES} /usr/local/bin/patroni {FOLDER}")
@@ -135,7 +125,7 @@ def _prepare(member: Container) -> None:
     member.run(
         f"""sed -i 's|,127.0.0.1:5432|:5432|; s|archive_command:.*|archive_command: /bin/true|' {CONFIG}
         ln -s {CONFIG} {FOLDER}/config.yml
-        ln -s {CAUGHT_UP_FILE} {FOLDER}/caught-up.yml
+        ln -s {BAR_FILE} {FOLDER}/reset.yml
         install -d -o postgres /run/postgresql"""
     )
     member.write("/usr/local/bin/patroni", PATRONI)

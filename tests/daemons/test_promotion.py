@@ -68,16 +68,17 @@ def test_promotions_that_lose_nothing_or_that_an_operator_forces_go_on(root, tmp
         running.await_primary(*replicas)
         running.start(primary)
 
-        # After a power cut only the last primary returns.
+        # After a power cut the last primary returns with one replica.
         primary, *replicas = running.await_whole()
         for member in (*replicas, primary):
             member.run("kill -STOP $(cat /run/patroni.pid)")
         for member in (*replicas, primary):
             running.crash(member)
+        running.start(replicas[0])
+        until(lambda: running.status(replicas[0]).get("state") == "running", "the replica does not start", 60)
         running.start(primary)
-        running.await_primary(primary)
-        for replica in replicas:
-            running.start(replica)
+        running.await_primary(primary, replicas[0])
+        running.start(replicas[1])
 
         # One replica is left, and Patroni does not elect it.
         primary, survivor, lost = running.await_whole()

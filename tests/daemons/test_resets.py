@@ -7,8 +7,8 @@ import pytest
 from colonnade.components.patroni.configuration import ON_ROLE_CHANGE
 from colonnade.components.patroni.guards import HEAL
 from colonnade.components.patroni.probes import RECENT_FORKS
-from colonnade.components.patroni.tools import REPLAY
-from colonnade.onhost.lib.patroni import CAUGHT_UP_FILE
+from colonnade.components.patroni.tools import REPLAY, STAMPS
+from colonnade.onhost.lib.patroni import BAR_FILE
 from colonnade.onhost.programs.patroni.forks import FOLDER
 from tests.daemons.database import database
 from tests.daemons.servers import AS_POSTGRES
@@ -28,12 +28,13 @@ def cut_power(running, *members):
         member.run("kill -STOP $(cat /run/patroni.pid)")
     for member in members:
         running.crash(member)
-        member.run(f"rm {CAUGHT_UP_FILE}")
+        member.run(f"rm -f {BAR_FILE}")
 
 
 def boot(running, member):
     """Starts Patroni as its unit does."""
     member.run(f"{AS_POSTGRES} {REPLAY} >>/run/patroni.log 2>&1")
+    member.run(f"{AS_POSTGRES} {STAMPS} >>/run/patroni.log 2>&1")
     running.start(member)
 
 
@@ -47,23 +48,18 @@ def write_after_snapshot(running, *statements):
     return primary, *replicas
 
 
-def test_a_reset_primary_waits_for_its_replicas_loses_the_election_and_catches_up(root, tmp_path):
+def test_a_primary_whose_reset_no_stamp_shows_is_not_promoted_without_a_replica(root, tmp_path):
     with database(root, tmp_path) as running:
-        reset, early, late = write_after_snapshot(running)
-        cut_power(running, early, late, reset)
+        reset, *replicas = write_after_snapshot(running)
+        cut_power(running, *replicas, reset)
         reset.run(RESET)
         boot(running, reset)
-        until(lambda: running.key("leader") == reset.name, "it takes no key", 90)
-        boot(running, early)
-        until(lambda: running.is_primary(reset) or running.key("leader") == early.name, "it keeps the key", 90)
-        assert not running.is_primary(reset) and "is not promoted yet: it waits for" in reset.log("patroni")
-        assert not running.is_primary(early)
-
-        boot(running, late)
-        assert running.await_primary(early, late).sql(COUNT) == "300"
-        reset.start("heal", f"{AS_POSTGRES} {HEAL}")
-        until(lambda: "caught_up" in running.status(reset).get("tags", {}), "it is not tagged", 90)
-        assert reset.sql(COUNT) == "300" and "anew" not in reset.log("heal")
+        until(lambda: running.is_primary(reset) or "is not promoted" in reset.log("patroni"), "it is no candidate", 90)
+        until(lambda: running.key("leader") != reset.name, "it keeps the key")
+        # They could not be elected if the candidate had written /failsafe.
+        for replica in replicas:
+            boot(running, replica)
+        assert running.await_primary(*replicas).sql(COUNT) == "300"
 
 
 def test_members_that_cannot_open_as_replicas_come_up_after_a_power_cut(root, tmp_path):

@@ -1,98 +1,162 @@
-"""A cluster with zones, whose servers lose power, return to snapshots, and boot in any order.
+"""A cluster without a primary, whose servers crash, return to snapshots and boot in each step of an election.
 
-The verdicts are the real ones, and so is the number of replicas for which a commit waits. Any running member may take
-the leader key, which is more than Patroni allows. One term is enough: a snapshot of an earlier term is only further
-behind.
+Patroni's rules are those of `is_healthiest_node` in Patroni 4.0, for quorum mode. The verdicts of `before-promotion`
+and the launcher's rule for /failsafe are the real ones. One term is enough: a snapshot of an earlier term is only
+further behind.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections import deque
+from collections.abc import Iterable, Iterator
+from itertools import combinations_with_replacement
 from typing import NamedTuple
 
-from colonnade.onhost.programs.patroni import election
-from colonnade.onhost.programs.patroni.election import BOOT_SKEW, PROMOTE, Election, Member, State
+from colonnade.onhost.programs.patroni import election, launcher
+from colonnade.onhost.programs.patroni.election import Election, Member
 
 COMMITS = 2
 
 
 class Server(NamedTuple):
-    name: str
-    zone: str
-    state: State = State.RUNNING
-    commits: int = 0
-    has_caught_up: bool = True
+    commits: int
+    is_last_primary: bool = False
+    is_voter: bool = True
+    """/sync names it."""
+    is_drained: bool = False
+    is_up: bool = True
+    is_barred: bool = False
+    """Its stamp has shown a reset."""
+    is_in_failsafe: bool = True
+    holds_key: bool = False
+
+    @property
+    def takes_part(self) -> bool:
+        """Patroni neither elects nor counts a member with the tag nofailover or the priority 0."""
+        return self.is_up and not self.is_drained and not self.is_barred
 
 
 class Cluster(NamedTuple):
     servers: tuple[Server, ...]
-    """The first is the primary, until it is off."""
-    confirmations: int
-    resets: int
-    """How many disks may still be reset."""
-    has_primary: bool = True
-    acknowledged: int = 0
-    snapshot: tuple[str, int] | None = None
-    """A server, and the commits that it had while it ran."""
+    """Sorted, because their names do not matter."""
+    quorum: int
+    acknowledged: int
+    resets: tuple[bool, ...]
+    """For each reset that may still happen, whether the stamp shows it."""
 
-    def with_servers(self, *changed: Server) -> Cluster:
-        by_name = {server.name: server for server in changed}
-        return self._replace(servers=tuple(by_name.get(server.name, server) for server in self.servers))
+    def changed(self, server: Server, **fields: object) -> Cluster:
+        servers = list(self.servers)
+        servers[servers.index(server)] = server._replace(**fields)
+        return self._replace(servers=tuple(sorted(servers)))
 
-    def promotable(self) -> list[Server]:
-        """Returns the servers that the check would let become the primary now."""
-        names = tuple(server.name for server in self.servers)
-        quorum = len(names) - 1 - self.confirmations
-        answers = {server.name: _answer(server) for server in self.servers}
-        running = [server for server in self.servers if server.state is State.RUNNING]
-        elections = {server: Election(server.name, names, names[0], names[1:], quorum, True) for server in running}
-        return [server for server in running if election.decide(elections[server], answers, BOOT_SKEW) == PROMOTE]
+    @property
+    def candidate(self) -> Server | None:
+        return next((server for server in self.servers if server.holds_key), None)
+
+    def others(self, server: Server) -> list[Server]:
+        servers = list(self.servers)
+        servers.remove(server)
+        return servers
 
 
-def _answer(server: Server) -> Member:
-    if server.state is not State.RUNNING:
-        return Member(server.state)
-    return Member(State.RUNNING, (1, 1 + server.commits), server.has_caught_up)
+def outages(members: int, confirmations: int, resets: tuple[bool, ...] = ()) -> Iterator[Cluster]:
+    """Yields each cluster that a primary can leave behind. One replica may be drained, and may still be in /sync."""
+    primary = Server(COMMITS, is_last_primary=True, is_up=False)
+    kinds = ({}, {"is_drained": True}, {"is_drained": True, "is_voter": False})
+    for first in (Server(commits, **kind) for kind in kinds for commits in range(COMMITS + 1)):
+        for others in combinations_with_replacement(map(Server, range(COMMITS + 1)), members - 2):
+            confirmed = sorted((server.commits for server in (first, *others) if server.is_voter), reverse=True)
+            if len(confirmed) >= confirmations:
+                servers = tuple(sorted((primary, first, *others)))
+                yield Cluster(servers, len(confirmed) - confirmations, confirmed[confirmations - 1], resets)
 
 
-def reachable(start: Cluster) -> set[Cluster]:
-    """Returns each cluster without a primary that can follow from this cluster."""
-    seen = {start}
-    unvisited = [start]
+def reachable(starts: Iterable[Cluster], *, with_faults: bool = True) -> Iterator[Cluster]:
+    """Yields each cluster that can follow, the nearest first."""
+    unvisited = deque(seen := set(starts))
     while unvisited:
-        cluster = unvisited.pop()
-        following = set(_while_serving(cluster) if cluster.has_primary else _during_outage(cluster)) - seen
+        yield (cluster := unvisited.popleft())
+        following = {*_election_steps(cluster), *(_faults(cluster) if with_faults else ())} - seen
         seen |= following
         unvisited += following
-    return {cluster for cluster in seen if not cluster.has_primary}
 
 
-def _while_serving(cluster: Cluster) -> Iterator[Cluster]:
-    primary, *replicas = cluster.servers
-    if primary.commits < COMMITS:
-        yield cluster.with_servers(primary._replace(commits=primary.commits + 1))
-    for replica in replicas:
-        yield cluster.with_servers(replica._replace(commits=primary.commits))
-    confirmed = sorted((replica.commits for replica in replicas), reverse=True)[cluster.confirmations - 1]
-    yield cluster._replace(acknowledged=confirmed)
-    if cluster.resets and not cluster.snapshot:
-        yield from (cluster._replace(snapshot=(server.name, server.commits)) for server in cluster.servers)
-    for lost in ([primary], [server for server in cluster.servers if server.zone == primary.zone], cluster.servers):
-        yield cluster.with_servers(*map(_off, lost))._replace(has_primary=False)
+def _faults(cluster: Cluster) -> Iterator[Cluster]:
+    """A server that boots within the lease takes its key over, without an election."""
+    for server in set(cluster.servers):
+        yield cluster.changed(server, is_up=not server.is_up)
+        for commits in range(server.commits + 1) if cluster.resets and not server.is_up else ():
+            is_barred = server.is_barred or cluster.resets[0]
+            yield cluster.changed(server, commits=commits, is_barred=is_barred)._replace(resets=cluster.resets[1:])
 
 
-def _during_outage(cluster: Cluster) -> Iterator[Cluster]:
+def _election_steps(cluster: Cluster) -> Iterator[Cluster]:
+    candidate = cluster.candidate
+    if not candidate:
+        yield from (
+            cluster.changed(server, holds_key=True) for server in cluster.servers if is_elected(cluster, server)
+        )
+        return
+    if not candidate.is_up or is_refused(cluster):
+        yield cluster.changed(candidate, holds_key=False)
+    if not candidate.is_up:
+        return
+    if launcher.writes_failsafe("replica"):
+        yield cluster._replace(servers=tuple(sorted(s._replace(is_in_failsafe=s.is_up) for s in cluster.servers)))
+    # The members follow the holder of the key, also before its promotion.
     for server in cluster.servers:
-        if server.state is State.RUNNING:
-            yield cluster.with_servers(_off(server))
-        elif server.state is State.STARTING:
-            yield cluster.with_servers(server._replace(state=State.RUNNING))
-        else:
-            yield cluster.with_servers(server._replace(state=State.STARTING))
-            if cluster.snapshot and cluster.snapshot[0] == server.name:
-                reset = server._replace(commits=cluster.snapshot[1])
-                yield cluster.with_servers(reset)._replace(snapshot=None, resets=cluster.resets - 1)
+        if server.is_up and server.commits < candidate.commits:
+            yield cluster.changed(server, commits=server.commits + 1)
 
 
-def _off(server: Server) -> Server:
-    return server._replace(state=State.SILENT, has_caught_up=False)
+def is_elected(cluster: Cluster, server: Server) -> bool:
+    """Returns whether the Patroni of this server takes a free leader key."""
+    if not server.takes_part or not server.is_in_failsafe:
+        return False
+    voters = [other for other in cluster.others(server) if other.is_voter and other.takes_part]
+    ahead = [voter for voter in voters if voter.commits > server.commits]
+    if not all(voter.is_last_primary for voter in ahead):
+        return False
+    return server.is_voter + len(voters) - len(ahead) > cluster.quorum or (server.is_last_primary and not ahead)
+
+
+def is_refused(cluster: Cluster) -> bool:
+    sync, members = _as_members_see(cluster)
+    return bool(election.objection(sync, str(cluster.servers.index(cluster.candidate)), members))
+
+
+def is_promoted(cluster: Cluster) -> bool:
+    return bool(cluster.candidate and cluster.candidate.is_up and not is_refused(cluster))
+
+
+def reason_to_wait(cluster: Cluster) -> str:
+    sync, members = _as_members_see(cluster)
+    failsafe = [str(number) for number, server in enumerate(cluster.servers) if server.is_in_failsafe]
+    return election.reason_to_wait(sync, members, failsafe)
+
+
+def _as_members_see(cluster: Cluster) -> tuple[Election, dict[str, Member]]:
+    named = {str(number): server for number, server in enumerate(cluster.servers)}
+    (last_primary,) = (name for name, server in named.items() if server.is_last_primary)
+    confirming = tuple(name for name, server in named.items() if server.is_voter and name != last_primary)
+    members = {name: Member((1, 1 + s.commits), s.is_barred, s.is_drained) for name, s in named.items() if s.is_up}
+    return Election(last_primary, confirming, cluster.quorum, is_strict=True), members
+
+
+# The properties
+
+
+def loses_commit(cluster: Cluster) -> bool:
+    return is_promoted(cluster) and cluster.candidate.commits < cluster.acknowledged
+
+
+def gets_primary(cluster: Cluster) -> bool:
+    """Returns whether a primary comes if nothing fails any more, and no server boots."""
+    return any(map(is_promoted, reachable([cluster], with_faults=False)))
+
+
+def is_provable(cluster: Cluster) -> bool:
+    """Returns whether the servers that take part prove that one of them has all commits, and could commit again."""
+    voters = [server for server in cluster.servers if server.is_voter and server.takes_part]
+    has_replica = sum(server.is_up for server in cluster.servers) > 1
+    return has_replica and (len(voters) > cluster.quorum or any(voter.is_last_primary for voter in voters))

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 from functools import cache
-from unittest.mock import patch
 
 from colonnade.onhost.lib.etcd import Key
 from colonnade.onhost.programs.patroni import before_promotion
@@ -21,33 +20,31 @@ def next_step(server: str, answers: tuple[str, ...], members: tuple[str, ...]) -
 
     One attempt is enough: the next one would be the same as a first attempt at a later moment.
     """
-    cluster = Answers(server, iter(answers), members)
+    cluster = Answers(server, iter(answers))
     try:
-        with patch.object(before_promotion, "is_up", lambda url: False):
-            verdict = before_promotion.compare(cluster, {name: name for name in members}, 0)
+        objection = before_promotion.count_votes(cluster, {name: name for name in members})
     except Waiting as waiting:
         return waiting.call
     except OSError:
         return REFUSE
-    return REFUSE if verdict.refusal or verdict.awaited else PROMOTE
+    return REFUSE if objection else PROMOTE
 
 
 class Answers:
     """What the check asks etcd and Patroni. An empty answer is none. No disk is reset here: see elections.py."""
 
-    def __init__(self, server: str, given: Iterator[str], members: tuple[str, ...]) -> None:
-        self.server, self.url, self.given, self.members = server, server, given, members
+    def __init__(self, server: str, given: Iterator[str]) -> None:
+        self.server, self.url, self.given = server, server, given
 
     def patroni_keys(self, revision: int = 0) -> dict[str, Key]:
         if revision:
             return {}  # In the model no operator forces a failover.
         leader, sync = json.loads(self._answer(Call("keys")))
-        known = Key(json.dumps({"retain_slots": self.members}))
-        return {"leader": Key(leader, 1, 1), "sync": Key(sync), "config": QUORUM_MODE, "status": known}
+        return {"leader": Key(leader, 1, 1), "sync": Key(sync), "config": QUORUM_MODE, "status": Key("{}")}
 
     def ask(self, url: str, seconds: int) -> dict:
         commits = int(self._answer(Call("position", (url.removesuffix("/patroni"),))))
-        return {"timeline": 1, "xlog": {"received_location": 1 + commits}, "tags": {"caught_up": True}}
+        return {"timeline": 1, "xlog": {"received_location": 1 + commits}}
 
     def _answer(self, call: Call) -> str:
         answer = next(self.given, None)

@@ -1,4 +1,4 @@
-"""No order of power cuts, resets and boots loses a commit that a running server has, and the site comes back."""
+"""No order of crashes, resets, boots and steps of an election loses a commit, or keeps the site without a primary."""
 
 from __future__ import annotations
 
@@ -7,77 +7,87 @@ from functools import cache
 import pytest
 
 from colonnade.components.shared.postgres.zones import confirming_replicas
-from colonnade.onhost.programs.patroni import election
-from colonnade.onhost.programs.patroni.election import State
-from tests.failover_model.elections import Cluster, Server, reachable
+from colonnade.onhost.programs.patroni import election, launcher
+from tests.failover_model.elections import (
+    gets_primary,
+    is_promoted,
+    is_provable,
+    loses_commit,
+    outages,
+    reachable,
+    reason_to_wait,
+)
 from tests.sites import in_zones
 
-# A letter for the zone of each server. The primary is the first.
-LAYOUTS = ["xyz", "xxy", "yxx", *(pytest.param(zones, marks=pytest.mark.long) for zones in ("xxyz", "yxxz"))]
+# The members, and the replicas for which a commit waits.
+SIZES = [(3, 1), (3, 2), *(pytest.param(*size, marks=pytest.mark.long) for size in ((4, 1), (4, 2), (5, 1), (5, 2)))]
+SHOWN, TOO_RECENT = True, False
 
 
 @cache
-def outages(zones, resets, confirmations=None):
-    servers = tuple(Server(f"db{number}", zone) for number, zone in enumerate(zones))
-    return reachable(Cluster(servers, confirmations or confirming_replicas(in_zones(zones)), resets))
+def clusters(members, confirmations):
+    return list(reachable(outages(members, confirmations, (SHOWN,))))
 
 
-def losses(clusters):
-    """Returns the clusters in which a server that lacks an acknowledged commit can be promoted."""
-    return [c for c in clusters if any(server.commits < c.acknowledged for server in c.promotable())]
+def is_stuck(cluster):
+    return is_provable(cluster) and not gets_primary(cluster)
 
 
-def has_commits_within_reach(cluster):
-    return any(s.commits >= cluster.acknowledged and s.state is not State.SILENT for s in cluster.servers)
+@pytest.mark.parametrize(("members", "confirmations"), SIZES)
+def test_no_acknowledged_commit_is_lost(members, confirmations):
+    assert any(map(is_promoted, clusters(members, confirmations)))
+    assert next(filter(loses_commit, clusters(members, confirmations)), None) is None
 
 
-def after_lost_zone(clusters):
-    def is_only_its_zone_off(cluster):
-        zone = cluster.servers[0].zone
-        return all(s.state is State.SILENT if s.zone == zone else s.has_caught_up for s in cluster.servers)
-
-    return list(filter(is_only_its_zone_off, clusters))
+@pytest.mark.parametrize(("members", "confirmations"), SIZES)
+def test_a_primary_comes_if_the_running_members_provably_have_all_commits(members, confirmations):
+    assert next(filter(is_stuck, clusters(members, confirmations)), None) is None
 
 
-@pytest.mark.parametrize("zones", LAYOUTS)
-def test_without_a_reset_no_commit_is_lost(zones):
-    assert losses(outages(zones, 0)) == []
+@pytest.mark.parametrize(("members", "confirmations"), SIZES)
+def test_there_is_a_reason_to_wait_exactly_if_no_primary_comes(members, confirmations):
+    for cluster in clusters(members, confirmations):
+        assert cluster.candidate or bool(reason_to_wait(cluster)) != gets_primary(cluster), cluster
 
 
-@pytest.mark.parametrize("zones", LAYOUTS)
-def test_after_a_reset_no_commit_is_lost_that_a_running_or_starting_server_has(zones):
-    assert list(filter(has_commits_within_reach, losses(outages(zones, 1)))) == []
+@pytest.mark.parametrize("zones", ["xyz", "xxy", "xxyz", "xxyyz"])
+def test_the_loss_of_the_largest_zone_leaves_enough_votes(zones):
+    lost = zones.count("x")
+    for cluster in outages(len(zones), confirming_replicas(in_zones(zones))):
+        if not any(server.is_drained for server in cluster.servers):
+            for replica in [server for server in reversed(cluster.servers) if server.is_up][: lost - 1]:
+                cluster = cluster.changed(replica, is_up=False)
+            assert gets_primary(cluster)
 
 
-@pytest.mark.parametrize("zones", LAYOUTS)
-def test_once_all_servers_run_one_is_promoted(zones):
-    back = [c for c in outages(zones, 1) if all(server.state is State.RUNNING for server in c.servers)]
-    assert back
-    assert [cluster for cluster in back if not cluster.promotable()] == []
+def test_a_last_primary_whose_reset_is_too_recent_for_its_stamp_is_not_promoted_beside_a_replica_with_more():
+    for cluster in filter(loses_commit, reachable(outages(3, 1, (TOO_RECENT,)))):
+        if cluster.candidate.is_last_primary:
+            running = [server for server in cluster.others(cluster.candidate) if server.is_up]
+            assert running and all(server.commits <= cluster.candidate.commits for server in running)
 
 
-@pytest.mark.parametrize("zones", ["xyz", "xxy", "xxyz"])
-def test_the_loss_of_a_zone_leaves_a_primary_with_all_commits(zones):
-    lost = after_lost_zone(outages(zones, 0))
-    assert lost
-    assert [cluster for cluster in lost if not cluster.promotable()] == []
+def test_it_finds_what_the_stamp_is_for():
+    assert any(map(loses_commit, reachable(outages(3, 1, (TOO_RECENT,)))))
 
 
-def test_it_finds_what_a_second_confirmation_is_for():
-    lost = after_lost_zone(outages("xxyz", 0, confirmations=1))
-    assert not any(cluster.promotable() for cluster in lost)
-    assert not all(map(has_commits_within_reach, lost))
+def test_it_finds_why_a_candidate_must_not_write_failsafe(monkeypatch):
+    monkeypatch.setattr(launcher, "writes_failsafe", lambda role: True)
+    assert any(map(is_stuck, reachable(outages(3, 1))))
 
 
-def test_it_finds_what_the_tag_is_for(monkeypatch):
-    decide = election.decide
+def test_it_finds_why_the_second_count_must_be_no_stricter_than_patronis(monkeypatch):
+    objection = election.objection
 
-    def trusting_all(vote, answers, waited):
-        return decide(vote, {name: member._replace(has_caught_up=True) for name, member in answers.items()}, waited)
+    def for_any_member_ahead(sync, candidate, members):
+        is_behind = any(member.position > members[candidate].position for member in members.values())
+        return "another is ahead" if is_behind else objection(sync, candidate, members)
 
-    monkeypatch.setattr(election, "decide", trusting_all)
-    assert any(map(has_commits_within_reach, losses(outages("xyz", 1))))
+    monkeypatch.setattr(election, "objection", for_any_member_ahead)
+    assert any(map(is_stuck, reachable(outages(3, 1))))
 
 
-def test_it_finds_the_known_limit_of_a_reset_while_each_server_with_the_commit_is_off():
-    assert losses(outages("xyz", 1))
+def test_it_finds_why_the_second_count_refuses_a_reset_member(monkeypatch):
+    """Such a member can take its former key over."""
+    monkeypatch.setattr(election, "objection", lambda *_: "")
+    assert any(map(loses_commit, reachable(outages(3, 1, (SHOWN,)))))

@@ -9,7 +9,14 @@ import pytest
 
 from colonnade.cli.output.status import as_text
 from colonnade.components.patroni import stop_objection
-from colonnade.components.patroni.probes import UNIT, read_commit, read_forks, read_member, read_promotion
+from colonnade.components.patroni.probes import (
+    UNIT,
+    read_commit,
+    read_election,
+    read_forks,
+    read_member,
+    read_promotion,
+)
 from colonnade.model.probe import Output, ProbeFacts, Reading, Status
 from colonnade.observe.status import judge
 from colonnade.onhost.programs.patroni.forks import summarise
@@ -88,29 +95,12 @@ def test_only_progress_renews_the_time_limit(monkeypatch):
     assert not is_over(5000, "4950 MB") and is_over(5011, "4950 MB")
 
 
-def without_primary(**answers):
-    """Returns the readings of a site whose Patronis give these answers."""
-
-    def answered(server, reading):
-        status, text, facts = read_member(Output(0, json.dumps(answers[server]) + "\n" if answers[server] else "\n"))
-        return replace(reading, status=status, text=text, facts=facts)
-
-    return {
-        server: tuple(answered(server, r) if r.name == UNIT else r for r in readings)
-        for server, readings in all_well(SITE).items()
-    }
-
-
-def test_a_replica_without_a_primary_names_whom_it_waits_for_and_how_to_go_on():
-    running = {"state": "running", "role": "replica", "xlog": {"replayed_location": 7}}
-    status = judge(SITE, without_primary(a=running, b={"state": "starting", "role": "replica"}, c=None), ())
-    assert status.verdict == "down"
-    assert [reason for reason in status.reasons if "waits" in reason] == [
-        "a: patroni.service: replica, waits for b and c, which may have newer commits; "
-        "to give those commits up: colonnade recover --lost b --lost c"
-    ]
-    primary = {"state": "running", "role": "primary", "xlog": {"location": 7}}
-    assert "waits" not in str(judge(SITE, without_primary(a=running, b=primary, c=None), ()).reasons)
+def test_status_gives_the_reason_of_an_election_that_waits():
+    reason = "the election waits for a drained server; try: colonnade undrain c"
+    readings = all_well(SITE)
+    for text, reasons in ((f"{reason}\n", (f"b: election: {reason}",)), ("\n", ())):
+        reading = Reading("patroni", "election", *read_election(Output(0, text)))
+        assert judge(SITE, {**readings, "b": (*readings["b"], reading)}, ()).reasons == reasons
 
 
 def test_status_names_the_commits_that_a_member_has_given_up():

@@ -43,7 +43,7 @@ DEGRADING: dict[str, tuple[tuple[str, str, Status, str, dict[str, str]], tuple[s
     ),
     "a replica behind": (
         ("db2", "patroni", DEGRADED, "catching up", {"role": "replica"}),
-        tuple(f"db2: {probe}: catching up" for probe in ("patroni.service", "pages", "commits", "forks")),
+        tuple(f"db2: {probe}: catching up" for probe in ("patroni.service", "pages", "commits", "forks", "election")),
     ),
     "a full disk": (("app1", "base", DOWN, "disk 97 % full", {}), ("app1: disk: disk 97 % full",)),
     "an old certificate": (

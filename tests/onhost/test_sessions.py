@@ -13,6 +13,7 @@ OTHERS = {
     "end-readers.sql": "only on a replica",
     "unused-connections.sql": "idle, and without a lock",
     "exact-set-aside.sql": "in a copy that has no replica",
+    "shut-app-out.sql": "in a database that is replaced",
     "swap-databases.sql": "in a database that is replaced",
     "holders.py": "advice for a transaction that is hours old",
     "migration_reports.py": "advice for a transaction that blocks a migration",

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from colonnade.components import discover
-from colonnade.components.shared.postgres.replication import as_primary_sees, with_awaited_members
+from colonnade.components.shared.postgres.replication import as_primary_sees
 from colonnade.model.component import Tier
 from colonnade.model.outline import Cluster, Outline, make_outline
 from colonnade.model.partner import STANDBY
@@ -58,7 +58,7 @@ def judge(
 ) -> SiteStatus:
     """Returns the site's verdict, with the reasons, tiers and readings on which it rests."""
     outline = make_outline(site, discover().values())
-    readings = with_later_backups(with_awaited_members(as_primary_sees(readings)))
+    readings = with_later_backups(as_primary_sees(readings))
     return verdict(outline, lambda seen: _tiers(site, seen, planned), readings, outside, planned)
 
 

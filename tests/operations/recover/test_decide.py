@@ -160,8 +160,8 @@ def test_the_only_server_of_a_site_has_lost_no_others():
     assert outvoted(replace(site, servers=site.servers[:1]), ["a"]) == []
 
 
-def test_a_survivor_that_has_booted_is_not_trusted_to_have_all_commits_while_a_member_is_missing():
-    booted = replica("a", has_caught_up=False)
+def test_a_survivor_whose_disk_was_reset_is_not_trusted_to_have_all_commits():
+    reset = replica("a", has_current_disk=False)
     assert step(replica("a"), replica("b")).has_all_commits
-    assert not step(booted, replica("b")).has_all_commits
-    assert step(booted, replica("b"), replica("c", has_caught_up=False)).has_all_commits
+    assert not step(reset, replica("b")).has_all_commits
+    assert not step(reset, *(replica(name, has_current_disk=False) for name in "bc")).has_all_commits

@@ -31,7 +31,7 @@ from colonnade.model.layout import Layout, Listener, Offer
 from colonnade.model.probe import Reading
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
 from colonnade.model.site import Role, Server, Site
-from colonnade.onhost.lib.patroni import CAUGHT_UP_FILE
+from colonnade.onhost.lib.patroni import BAR_FILE
 
 RESTART_SETTINGS = f"{ROOT}/restart-settings"
 MEMORY = f"{ROOT}/memory"
@@ -73,7 +73,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     # Before the configuration that names them: a Patroni that misses its hook promotes nothing.
     yield from cluster_files(layout, server)
     yield File(CONFIG, conf.local(layout, server), group="postgres", mode=0o640, secret=True)
-    links = {"config": CONFIG, "caught_up": CAUGHT_UP_FILE, "folder": draining.FOLDER}
+    links = {"config": CONFIG, "bar": BAR_FILE, "folder": draining.FOLDER}
     yield File(DROP_IN, render("patroni", DROP_IN, **links, archives=archives))
     yield File(RESTART_SETTINGS, conf.restart_settings(layout, server))
     yield File(MEMORY, for_plan(memory_settings(layout, server)))

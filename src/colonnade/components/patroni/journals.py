@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from colonnade.components.shared.journals import RESTARTS, pattern_of
 from colonnade.model.journal import Journal
-from colonnade.onhost.programs.patroni import before_promotion, failover, hang_detector, heal
+from colonnade.onhost.programs.patroni import before_promotion, failover, hang_detector, heal, stamps
 
 PATRONI = (
     (r"promoted self to leader", "promoted itself"),
     (pattern_of(before_promotion.REFUSED), r"is not promoted: \g<reason>"),
-    (pattern_of(before_promotion.WAITS), r"is not promoted yet: \g<reason>"),
+    (pattern_of(stamps.BARRED), "was reset, and takes no part in elections"),
     (r"received promote request", "PostgreSQL promotes"),
     (r"selected new timeline ID: (\d+)", r"timeline \1"),
     (r"[Dd]emot(?:ing|ed) self", "demotes itself"),

@@ -30,6 +30,7 @@ from colonnade.model.probe import (
 from colonnade.model.scripts import shell_script, sql_script
 from colonnade.model.site import Role, Server
 from colonnade.onhost.lib.database_volume import NOT_MOUNTED
+from colonnade.onhost.lib.patroni import ELECTION_FILE
 from colonnade.onhost.programs.patroni import forks
 from colonnade.onhost.steps.patroni_probe import question
 
@@ -44,6 +45,8 @@ COMMIT = "SELECT 'committed' FROM pg_logical_emit_message(true, 'colonnade', 'st
 KILLED = 137
 END = "end"
 RECENT_FORKS = f"[ ! -d {forks.FOLDER} ] || find {forks.FOLDER} -name summary -mtime -7 -exec cat {{}} +"
+# `heal` writes the file every few seconds, but not while etcd is silent.
+WHY_NO_ELECTION = f"find {ELECTION_FILE} -newermt '-20 seconds' -exec cat {{}} + 2>/dev/null || true"
 
 
 def try_commit(postgres: Postgres) -> str:
@@ -127,6 +130,14 @@ def read_forks(output: Output) -> Result:
     return Status.OK, "", ProbeFacts(given_up=tuple(lines[:-1]) or None)
 
 
+def read_election(output: Output) -> Result:
+    """Returns the reason for which no primary is elected, as the member has written it down."""
+    if output.code:
+        return Status.UNKNOWN, NO_ANSWER, NO_FACTS
+    reason = output.text.strip()
+    return Status.DEGRADED if reason else Status.OK, reason, NO_FACTS
+
+
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     ca, url = layout.certificate("postgres", server).ca_path, rest_url(server)
     yield Probe("patroni", UNIT, question(f"{url}/patroni", ca, 2, unless_running=WHY_NOT_RUNNING), read_member)
@@ -138,6 +149,7 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     yield Probe("patroni", "commits", try_commit(layout.postgres), read, reads_timeouts=True)
     if has_replicas:
         yield Probe("patroni", "forks", f"{RECENT_FORKS} && echo {END}", read_forks)
+        yield Probe("patroni", "election", WHY_NO_ELECTION, read_election)
     if has_replicas and is_asynchronous:
         yield Probe("patroni", "promotion", question(f"{url}/cluster", ca, 2), partial(read_promotion, server.name))
 

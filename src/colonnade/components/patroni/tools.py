@@ -24,6 +24,7 @@ from colonnade.onhost.programs.patroni import (
     reload_tags,
     replay,
     rewind,
+    stamps,
     volume,
 )
 
@@ -34,6 +35,7 @@ FORGET = f"{ROOT}/forget"
 LAUNCHER = f"{ROOT}/patroni"
 REPLAY = f"{ROOT}/replay"
 RESET = f"{ROOT}/reset"
+STAMPS = f"{ROOT}/stamps"
 # Modules that are not named as their launcher. The leases on running sites call this path.
 MODULES = {drains.WATCH: "reload_tags"}
 
@@ -65,12 +67,14 @@ def _settings_by_program(layout: Layout, server: Server) -> dict[str, Mapping[st
     for_promotion: before_promotion.Settings = {**cluster, "members": members}
     for_role_change: on_role_change.Settings = {**cluster, "push_wal": PUSH_WAL}
     for_forget: forget.Settings = {**cluster, "slots_ttl": conf.SLOTS_TTL}
+    for_stamps: stamps.Settings = {**cluster, "has_replicas": len(members) > 1}
     return {
         **dict.fromkeys((COPY_ANEW, RESET), cluster),
         conf.ON_ROLE_CHANGE: for_role_change,
         conf.BEFORE_PROMOTION: for_promotion,
         APPLY_DYNAMIC: for_apply,
         FORGET: for_forget,
+        STAMPS: for_stamps,
         drains.WATCH: reload_tags.Settings(url=cluster["url"], ca=cluster["paths"]["ca"], drained=drains.LINK),
         REPLAY: replay.Settings(
             data=layout.postgres.data, postgres=f"{layout.postgres.bin}/postgres", has_replicas=len(members) > 1

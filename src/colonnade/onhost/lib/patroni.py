@@ -16,9 +16,11 @@ from colonnade.onhost.lib.https import Json, fetch, trusting
 FAILURES = (subprocess.SubprocessError, OSError, ValueError)
 # A key of the cluster's configuration. While it is set, the primary commits alone.
 WITHOUT_REPLICA = "colonnade_without_replica"
-# A member's tag: since its boot it has led, or has reached the position of a primary. A boot removes the file.
-CAUGHT_UP = "caught_up"
-CAUGHT_UP_FILE = "/run/postgresql/colonnade-caught-up.yml"
+# The file in the data folder and the keys in etcd that show a reset, and the tag of such a member with its file.
+STAMP_FILE, STAMPS = "colonnade-stamp", "stamps/"
+RESET_TAG, BAR_FILE = "reset", "/run/postgresql/colonnade-reset.yml"
+# Exists while no member can be elected, and says why.
+ELECTION_FILE = "/run/postgresql/colonnade-election"
 
 
 class Paths(TypedDict):

@@ -145,13 +145,12 @@ def _promote(state: State, survivors: list[Member], finding: str, after: float) 
 def _has_all_commits(state: State, survivors: list[Member]) -> bool:
     """Returns whether Patroni's list of the replicas that have confirmed commits proves that a survivor has them all.
 
-    While a member is missing, a survivor counts only if it has caught up since its boot: its disk may have been reset.
+    A survivor whose disk may have been reset does not count.
     """
     cluster = state.cluster
     if cluster is None or state.hashes.divergent:
         return False
-    is_complete = len(survivors) == state.members_in_spec
-    names = {member.name for member in survivors if member.has_caught_up or is_complete}
+    names = {member.name for member in survivors if member.has_current_disk}
     return cluster.last_primary in names or len(cluster.confirming & names) > cluster.quorum
 
 

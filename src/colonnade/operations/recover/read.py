@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import json
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
@@ -18,7 +17,7 @@ from colonnade.model.probe import TIMED_OUT
 from colonnade.model.recovery import LOST, UNFINISHED_RECOVERY
 from colonnade.model.site import Role, Server, Site
 from colonnade.onhost.lib.database_volume import require_volume
-from colonnade.onhost.lib.patroni import CAUGHT_UP_FILE
+from colonnade.onhost.lib.patroni import STAMP_FILE, STAMPS
 from colonnade.onhost.steps.patroni_keys import read_patroni_keys
 from colonnade.onhost.steps.patroni_probe import question, run_with_patroni
 from colonnade.operations.recover.state import Cluster, Member, State, Voter
@@ -44,14 +43,17 @@ async def read_state(layout: Layout, fleet: Fleet, lost: Collection[str]) -> Sta
     databases = fleet.reached(site.with_role(Role.DB))
     # Such a server would seem to have no data, although it may have the latest commits.
     await fleet.run_or_raise(lambda remote: ask(remote, require_volume), databases)
-    answers, keys = await asyncio.gather(fleet.run_or_raise(read), fleet.run_or_raise(read_keys, databases))
+    # First, because a stamp reaches etcd after the disk.
+    seen = await fleet.run_or_raise(read_keys, databases)
+    keys = next((values for name in databases if (values := seen[name]) is not None), None)
+    answers = await fleet.run_or_raise(read)
     voters = [_voter(s.name, answers[s.name]) for s in site.with_role(Role.ETCD) if s.name in answers]
     members = {s.name: answers[s.name] for s in site.with_role(Role.DB) if s.name in answers}
     serving = {name for name in answers if name not in lost}
     return State(
         tuple(voters),
-        tuple(_member(name, answer) for name, answer in members.items()),
-        next((_cluster(values) for name in databases if (values := keys[name]) is not None), None),
+        tuple(_member(name, answer, (keys or {}).get(STAMPS + name, "")) for name, answer in members.items()),
+        None if keys is None else _cluster(keys),
         len(site.with_role(Role.ETCD)) // 2 + 1,
         len(site.with_role(Role.DB)),
         tuple(name for name in outvoted(site, serving) if not answers[name]["exempt"]),
@@ -123,7 +125,7 @@ def _questions(layout: Layout, server: Server) -> dict[str, str]:
             "repository": f"[ ! -e {ARCHIVE_INFO} ] || echo yes",
             "held": f"[ ! -e {UNFINISHED_RECOVERY} ] || echo yes",
             "configured": f"[ ! -e {patroni.CONFIG} ] || echo yes",
-            "caught up": f"[ ! -e {CAUGHT_UP_FILE} ] || echo yes",
+            "stamp": f"cat {layout.postgres.data}/{STAMP_FILE} 2>/dev/null",
         }
     return questions
 
@@ -148,7 +150,7 @@ def _voter(name: str, answer: Mapping[str, str]) -> Voter:
     )
 
 
-def _member(name: str, answer: Mapping[str, str]) -> Member:
+def _member(name: str, answer: Mapping[str, str], stamp_in_etcd: str) -> Member:
     member = _json(answer["member"])
     return Member(
         name,
@@ -164,7 +166,9 @@ def _member(name: str, answer: Mapping[str, str]) -> Member:
         is_configured=bool(answer["configured"]),
         has_repository=bool(answer["repository"]),
         is_held=bool(answer["held"]),
-        has_caught_up=bool(answer["caught up"]),
+        has_current_disk=stamp_in_etcd.isdigit()
+        and answer["stamp"].isdigit()
+        and int(answer["stamp"]) >= int(stamp_in_etcd),
     )
 
 

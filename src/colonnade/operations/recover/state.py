@@ -39,8 +39,8 @@ class Member:
     """It keeps backups and archived WAL on its own disk."""
     is_held: bool = False
     """A recovery that has not finished keeps its Patroni from starting."""
-    has_caught_up: bool = True
-    """Since its boot it has led, or has reached the position of a primary. Otherwise its disk may have been reset."""
+    has_current_disk: bool = True
+    """Its stamp is not below that in etcd. Otherwise its disk was reset, or nothing shows that it was not."""
 
 
 @dataclass(frozen=True, slots=True)

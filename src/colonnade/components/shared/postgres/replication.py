@@ -6,8 +6,6 @@ from dataclasses import replace
 
 from colonnade.model.probe import ProbeFacts, Reading, Readings, Status
 
-PATRONI = "patroni.service"
-
 
 def as_primary_sees(readings: Readings) -> Readings:
     """Corrects the replicas' readings with their primary's view.
@@ -32,26 +30,6 @@ def as_primary_sees(readings: Readings) -> Readings:
         server: tuple(corrected(server, reading) for reading in server_readings)
         for server, server_readings in readings.items()
     }
-
-
-def with_awaited_members(readings: Readings) -> Readings:
-    """Returns the readings, in which each replica without a primary names the members that its election waits for."""
-    members = {server: r for server, on_server in readings.items() for r in on_server if r.name == PATRONI}
-    if any(r.facts.role == "primary" or r.facts.replication == "streaming" for r in members.values()):
-        return readings
-    awaited = [server for server, reading in members.items() if reading.facts.wal is None]
-    if not awaited:
-        return readings
-    options = " ".join(f"--lost {server}" for server in awaited)
-    text = (
-        f"replica, waits for {' and '.join(awaited)}, which may have newer commits; "
-        f"to give those commits up: colonnade recover {options}"
-    )
-
-    def explained(reading: Reading) -> Reading:
-        return replace(reading, text=text) if reading.name == PATRONI and reading.facts.wal is not None else reading
-
-    return {server: tuple(map(explained, on_server)) for server, on_server in readings.items()}
 
 
 def with_progress(facts: ProbeFacts) -> ProbeFacts:

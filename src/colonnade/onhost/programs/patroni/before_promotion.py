@@ -1,38 +1,29 @@
-"""Compares this server with the other members. Patroni runs this after it has taken the leader key (pre_promote).
+"""Counts the votes for this server again. Patroni runs this after it has taken the leader key (pre_promote).
 
-Patroni's own election trusts each member's disk, and needs no vote for the last primary. It also compares before it
-takes the key, and another primary can come and go in between. While this server holds the key, no other primary can
-begin. If this program fails, Patroni gives the key back, and stays out of elections for 20 s.
+Patroni counts before it takes the key, and another primary can come and go in between. After a quick reboot it takes
+its former key over without any count. While this server holds the key, no other primary can begin. If this program
+fails, Patroni gives the key back, and stays out of elections for 20 s.
 """
 
 from __future__ import annotations
 
-import socket
 import sys
 import time
-from urllib.parse import urlsplit
+from contextlib import suppress
 
 from colonnade.onhost.lib.etcd import ABSENT, Key
-from colonnade.onhost.lib.https import Json
 from colonnade.onhost.lib.own_files import read_settings
-from colonnade.onhost.lib.patroni import CAUGHT_UP, FAILURES, Cluster, ClusterSettings
+from colonnade.onhost.lib.patroni import FAILURES, RESET_TAG, Cluster, ClusterSettings
 from colonnade.onhost.lib.systemd import warn
-from colonnade.onhost.programs.patroni.election import (
-    PROMOTE,
-    Election,
-    Member,
-    State,
-    Verdict,
-    decide,
-    has_trusted_votes,
-)
+from colonnade.onhost.programs.patroni.election import Member, objection, read_election
 
 # Seconds for one answer, as in Patroni's own election.
 ANSWER = 2
+# Seconds for which missing answers are awaited, because a refusal costs 20 s.
+PATIENCE = 10
 
-# The report of a drill finds these messages in the journal.
+# The report of a drill finds this message in the journal.
 REFUSED = "is not promoted: {reason}"
-WAITS = "is not promoted yet: {reason}"
 
 
 class Settings(ClusterSettings):
@@ -49,86 +40,64 @@ def main() -> None:
         sys.exit(1)
 
 
-def reason_to_refuse(cluster: Cluster, members: dict[str, str]) -> str:
-    """Returns why this server must not be promoted, or nothing. Keeps the leader key until that is known.
-
-    The holder of the key writes the members that it sees into /failsafe, and Patroni elects no other member. A refusal
-    while the best member is still starting would thus bar that member for good.
-    """
-    began = time.monotonic()
-    logged = ""
+def reason_to_refuse(cluster: Cluster, urls: dict[str, str]) -> str:
+    """Returns why this server must not be promoted, or nothing."""
+    deadline = time.monotonic() + PATIENCE
     while True:
         try:
-            verdict = compare(cluster, members, time.monotonic() - began)
-            if not verdict.awaited:
-                return verdict.refusal
-            reason = f"it waits for {' and '.join(verdict.awaited)}, which may have commits that it lacks"
+            return count_votes(cluster, urls)
         except FAILURES as error:
-            reason = str(error)
-        if reason != logged:
-            warn(f"{cluster.server} {WAITS.format(reason=reason)}")
-        logged = reason
-        time.sleep(0.2 if time.monotonic() - began < 10 else 1)
+            if time.monotonic() >= deadline:
+                return str(error)
+        time.sleep(0.2)
 
 
-def compare(cluster: Cluster, members: dict[str, str], waited: float) -> Verdict:
-    """Asks etcd and the members once."""
-    keys = cluster.patroni_keys()
-    leader = keys.get("leader", ABSENT)
-    if leader.value != cluster.server:
-        return Verdict("it has lost the leader key")
+def count_votes(cluster: Cluster, urls: dict[str, str]) -> str:
+    """Asks etcd and the members once. Returns the objection to this server. Raises OSError if answers are missing."""
+    keys, server = cluster.patroni_keys(), cluster.server
+    if keys.get("leader", ABSENT).value != server:
+        return "it has lost the leader key"
     at_election = keys_at_election(cluster, keys)
-    if verdict := operators_choice(cluster.server, at_election, keys):
-        return verdict
-    election = read_election(cluster.server, tuple(members), at_election, keys)
-    # A switchover begins on a running primary, so no server has booted unnoticed.
-    is_switchover = bool(at_election.get("failover", ABSENT).record.get("leader"))
-
-    def ask(name: str) -> Member:
-        member = ask_member(cluster, members.get(name), has_joined(name, election, at_election))
-        return member._replace(has_caught_up=True) if is_switchover else member
-
-    answers: dict[str, Member] = {}
-    for name in (cluster.server, *election.others):
-        answers[name] = ask(name)
-        # This server's position is read last, because both may still be receiving the same WAL.
-        if name != cluster.server:
-            answers[cluster.server] = ask(cluster.server)
-        if answers[cluster.server].state is not State.RUNNING:
-            raise OSError("its own Patroni reports no position")
-        if has_trusted_votes(election, answers):
-            return PROMOTE
-    return decide(election, answers, waited)
+    # An operator has accepted any loss. A new cluster has no /status, and `restore` and `recover` remove it.
+    if "status" not in at_election or server in (forced_candidate(at_election), forced_candidate(keys)):
+        return ""
+    # Outside quorum mode, Patroni has already named this server in /sync.
+    sync = (keys if is_quorum(keys) else at_election).get("sync", ABSENT)
+    election = read_election(sync.record, keys.get("config", ABSENT).record)
+    members = {server: ask_member(cluster, urls[server])}
+    for name in dict.fromkeys((*election.voters, *urls)):
+        # The ordinary failover does not wait for the lost primary's answer.
+        if server != election.last_primary and not objection(election, server, members):
+            break
+        if name != server and name in urls:
+            with suppress(*FAILURES):
+                members[name] = ask_member(cluster, urls[name])
+            # This server's position is read last, because both may still be receiving the same WAL.
+            members[server] = ask_member(cluster, urls[server])
+    reason, own = objection(election, server, members), members[server]
+    if reason and not own.is_reset and all(member.position <= own.position for member in members.values()):
+        raise OSError(reason)
+    return reason
 
 
 def keys_at_election(cluster: Cluster, keys: dict[str, Key]) -> dict[str, Key]:
     """Returns Patroni's keys as they were when this server took the leader key. Patroni has changed some since."""
     leader = keys["leader"]
-    # After a power cut a new Patroni takes the key of its predecessor over, without an election.
     is_inherited = leader.changed != leader.created
     return keys if is_inherited else cluster.patroni_keys(leader.created) or keys
 
 
-def ask_member(cluster: Cluster, url: str | None, may_have_data: bool) -> Member:
-    """Returns the state of the member at this URL. A server that the spec lacks has no URL, and counts as silent."""
-    if url is None:
-        return Member(State.SILENT)
-    try:
-        return read_member(cluster.ask(f"{url}/patroni", ANSWER))
-    except FAILURES:
-        if not may_have_data:
-            return Member(State.EMPTY)
-        return Member(State.STARTING if is_up(url) else State.SILENT)
-
-
-def is_up(url: str) -> bool:
-    """Returns whether the server's kernel answers. It refuses connections while PostgreSQL replays before Patroni."""
-    address = urlsplit(url)
-    try:
-        socket.create_connection((address.hostname, address.port or 443), ANSWER).close()
-    except OSError as error:
-        return isinstance(error, ConnectionRefusedError)
-    return True
+def ask_member(cluster: Cluster, url: str) -> Member:
+    """Asks a Patroni. Raises OSError if it knows no position, as while it starts or is still a primary."""
+    status = cluster.ask(f"{url}/patroni", ANSWER)
+    # A server without data has lost whatever it had confirmed.
+    if status.get("role") == "uninitialized":
+        return Member((0, 0), is_reset=True)
+    wal = status.get("xlog", {})
+    received = max(wal.get("received_location") or 0, wal.get("replayed_location") or 0)
+    if not received or not status.get("timeline"):
+        raise OSError(f"Patroni at {url} reports no position")
+    return Member((status["timeline"], received), RESET_TAG in status.get("tags", {}))
 
 
 def restore_sync(cluster: Cluster) -> None:
@@ -141,57 +110,11 @@ def restore_sync(cluster: Cluster) -> None:
             cluster.replace_sync(former.value, keys.get("sync", ABSENT), leader)
 
 
-# What Patroni's keys and answers mean
-
-
-def operators_choice(server: str, at_election: dict[str, Key], keys: dict[str, Key]) -> Verdict | None:
-    """Returns a verdict if an operator has chosen the primary, and so has accepted any loss."""
-    # A new cluster has no such key, and `restore` and `recover` remove it.
-    if "status" not in at_election:
-        return PROMOTE
-    if forced_candidate(at_election) == server:
-        return PROMOTE
-    if chosen := forced_candidate(keys):
-        return PROMOTE if chosen == server else Verdict(f"the operator has chosen {chosen}")
-    return None
-
-
 def forced_candidate(keys: dict[str, Key]) -> str:
     """Returns the server that `patronictl failover` has named. A switchover names the leader too."""
     failover = keys.get("failover", ABSENT).record
     return "" if failover.get("leader") else failover.get("member") or ""
 
 
-def read_election(server: str, members: tuple[str, ...], at_election: dict[str, Key], keys: dict[str, Key]) -> Election:
-    """Builds the `Election` from Patroni's keys. Outside quorum mode, `sync` is taken from `at_election`."""
-    config = keys.get("config", ABSENT).record
-    sync = (keys if is_quorum(keys) else at_election).get("sync", ABSENT).record
-    return Election(
-        server,
-        members,
-        last_primary=sync.get("leader") or "",
-        confirming=tuple(filter(None, (sync.get("sync_standby") or "").split(","))),
-        quorum=int(sync.get("quorum") or 0),
-        is_strict=bool(config.get("synchronous_mode") and config.get("synchronous_mode_strict")),
-    )
-
-
-def has_joined(name: str, election: Election, keys: dict[str, Key]) -> bool:
-    """Returns whether the last primary knew this server as a member. A server that `apply` is adding has no data."""
-    slots = keys.get("status", ABSENT).record.get("retain_slots") or ()
-    return name in election.voters or name in keys.get("failsafe", ABSENT).record or name.replace("-", "_") in slots
-
-
 def is_quorum(keys: dict[str, Key]) -> bool:
     return keys.get("config", ABSENT).record.get("synchronous_mode") == "quorum"
-
-
-def read_member(status: Json) -> Member:
-    """Returns what the answer of a Patroni says. A primary that has not stepped down yet counts as starting."""
-    if status.get("role") == "uninitialized":
-        return Member(State.EMPTY)
-    wal = status.get("xlog", {})
-    received = max(wal.get("received_location") or 0, wal.get("replayed_location") or 0)
-    if not received or not status.get("timeline"):
-        return Member(State.STARTING)
-    return Member(State.RUNNING, (status["timeline"], received), bool(status.get("tags", {}).get(CAUGHT_UP)))

@@ -1,42 +1,27 @@
-"""Decides whether the server that holds the leader key may become the primary. Pure.
+"""Patroni's rule for an election, with which `before-promotion` repeats the count and `heal` explains a wait. Pure.
 
 A commit is acknowledged when enough members have it, so the votes of a few members prove that the candidate has it too.
-That proof fails if a member has returned with an earlier disk, and any boot can be such a return. So a member's vote
-is trusted only if it has *caught up*: since its boot it has led, or has reached the position of a primary. Without
-enough trusted votes, the candidate is compared with every member whose server runs.
+A member whose disk was reset has no vote: see stamps.py.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from enum import Enum
+from collections.abc import Collection, Mapping
 from typing import NamedTuple
 
-# Seconds for which a candidate that has just booted waits for a silent server, which may only boot more slowly.
-BOOT_SKEW = 30
+from colonnade.onhost.lib.https import Json
 
 # A timeline, and the bytes of WAL that a member has received.
 Position = tuple[int, int]
-NOWHERE: Position = (0, 0)
-
-
-class State(Enum):
-    RUNNING = "its PostgreSQL reports a position"
-    STARTING = "its server answers, but its position is unknown"
-    SILENT = "its server does not answer"
-    EMPTY = "it has no data"
 
 
 class Member(NamedTuple):
-    state: State
-    position: Position = NOWHERE
-    has_caught_up: bool = False
+    position: Position
+    is_reset: bool = False
+    is_drained: bool = False
 
 
 class Election(NamedTuple):
-    candidate: str
-    members: tuple[str, ...]
-    """All database servers."""
     last_primary: str = ""
     """Empty if commits have waited for no replica."""
     confirming: tuple[str, ...] = ()
@@ -49,69 +34,54 @@ class Election(NamedTuple):
     @property
     def voters(self) -> tuple[str, ...]:
         """Returns the members that may have the last commits. The least likely to answer comes last."""
-        return (*self.confirming, self.last_primary) if self.last_primary else (self.candidate,)
-
-    @property
-    def others(self) -> list[str]:
-        """Returns the other members, the voters first."""
-        return [name for name in dict.fromkeys((*self.voters, *self.members)) if name != self.candidate]
+        return (*self.confirming, self.last_primary) if self.last_primary else ()
 
 
-class Verdict(NamedTuple):
-    """The candidate is promoted if both fields are empty."""
-
-    refusal: str = ""
-    awaited: tuple[str, ...] = ()
-
-
-PROMOTE = Verdict()
-
-
-def has_trusted_votes(election: Election, answers: Mapping[str, Member]) -> bool:
-    """Returns whether these answers suffice for a replica, so that it need not wait for the lost primary's answer."""
-    if election.candidate == election.last_primary:
-        return False
-    trusted = [name for name in _not_ahead(election, answers) if answers[name].has_caught_up]
-    return len(set(trusted) & set(election.voters)) > election.quorum
+def read_election(sync: Json, config: Json) -> Election:
+    """Returns what Patroni's keys /sync and /config say."""
+    return Election(
+        last_primary=sync.get("leader") or "",
+        confirming=tuple(filter(None, (sync.get("sync_standby") or "").split(","))),
+        quorum=int(sync.get("quorum") or 0),
+        is_strict=bool(config.get("synchronous_mode") and config.get("synchronous_mode_strict")),
+    )
 
 
-def decide(election: Election, answers: Mapping[str, Member], waited: float) -> Verdict:
-    """Returns the verdict, given an answer for each member and the seconds for which the candidate has waited."""
-    candidate = answers[election.candidate]
-    if has_trusted_votes(election, answers):
-        return PROMOTE
-    if election.candidate == election.last_primary and candidate.has_caught_up:
-        newer = [name for name in election.others if answers[name].position[0] > candidate.position[0]]
-        return Verdict(f"{' and '.join(newer)} is on a newer timeline") if newer else PROMOTE
-    if ahead := [name for name in election.others if answers[name].position > candidate.position]:
-        return Verdict(f"{' and '.join(ahead)} may have commits that it lacks")
-    starting = tuple(name for name in election.others if answers[name].state is State.STARTING)
-    silent = tuple(name for name in election.others if answers[name].state is State.SILENT)
-    may_still_boot = not candidate.has_caught_up and waited < BOOT_SKEW
-    if may_still_boot or not _can_do_without_silent(election, answers):
-        return Verdict(awaited=starting + silent)
-    return Verdict(awaited=starting)
+def objection(election: Election, candidate: str, members: Mapping[str, Member]) -> str:
+    """Returns why the candidate may lack an acknowledged commit, or nothing. `members` has those that run."""
+    if members[candidate].is_reset:
+        return "its disk was reset"
+    ahead = [name for name, member in members.items() if member.position > members[candidate].position]
+    if candidate == election.last_primary:
+        # A replica would show a reset that is too recent for a stamp. Without a replica no commit succeeds anyway.
+        is_proven = not ahead and (len(members) > 1 or not (election.is_strict and election.confirming))
+    else:
+        votes = [name for name in election.voters if name in members and not members[name].is_reset]
+        is_proven = not election.voters or len(set(votes) - set(ahead)) > election.quorum
+    if is_proven:
+        return ""
+    doubts = ahead or [name for name in election.voters if name not in members or members[name].is_reset]
+    return f"{' and '.join(doubts)} may have commits that it lacks"
 
 
-def _can_do_without_silent(election: Election, answers: Mapping[str, Member]) -> bool:
-    """Returns whether the members that run would have each commit, unless a disk was reset without a trace."""
-    running = _not_ahead(election, answers)
-    if election.candidate == election.last_primary:
-        # Only a replica can show that this disk was reset. In strict mode no commit succeeds without a replica anyway.
-        return len(running) > 1 or not election.is_strict
-    votes = set(running) & set(election.voters)
-    if _was_reset(election, answers):
-        votes.discard(election.last_primary)
-    return len(votes) > election.quorum
+def reason_to_wait(election: Election, members: Mapping[str, Member], failsafe: Collection[str]) -> str:
+    """Returns why no member can be elected, and which command ends that. Empty if a member of `failsafe` can."""
+    if _has_winner(election, members, failsafe):
+        return ""
+    if _has_winner(election, {name: member._replace(is_drained=False) for name, member in members.items()}, failsafe):
+        drained = [name for name, member in members.items() if member.is_drained]
+        return f"the election waits for a drained server; try: colonnade undrain {drained[0]}"
+    absent = [name for name in sorted(election.voters or failsafe) if name not in members]
+    causes = [f"PostgreSQL does not run on {name}" for name in absent]
+    causes += [f"the disk of {name} was reset" for name, member in members.items() if member.is_reset]
+    command = " ".join(("colonnade recover", *(f"--lost {name}" for name in absent)))
+    return "; ".join(("the election waits for a server with all commits", *causes, f"to go on without: {command}"))
 
 
-def _was_reset(election: Election, answers: Mapping[str, Member]) -> bool:
-    """Returns whether the last primary has lost WAL: a primary sends only what is on its disk."""
-    last_primary = answers.get(election.last_primary)
-    return bool(last_primary and last_primary.position < answers[election.candidate].position)
-
-
-def _not_ahead(election: Election, answers: Mapping[str, Member]) -> list[str]:
-    """Returns the running members that have no more WAL than the candidate. The candidate is among them."""
-    limit = answers[election.candidate].position
-    return [name for name, member in answers.items() if member.state is State.RUNNING and member.position <= limit]
+def _has_winner(election: Election, members: Mapping[str, Member], failsafe: Collection[str]) -> bool:
+    """Patroni does not count the vote of a drained member either."""
+    voting = {name: member for name, member in members.items() if not member.is_drained}
+    candidates = (name for name in voting if name in failsafe or not failsafe)
+    return any(
+        not objection(election, name, members if name == election.last_primary else voting) for name in candidates
+    )

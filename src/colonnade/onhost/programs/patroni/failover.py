@@ -263,8 +263,7 @@ class Cluster:
 def fence_primary(name: str, address: str) -> None:
     """Blocks replication from the primary, and resets connections to it so that Patroni does not wait for an answer.
 
-    The resets at Patroni's port end by themselves. `before-promotion` takes a reset for a server that is starting, and
-    waits for that server, while the fence waits for the promotion.
+    The resets at Patroni's port end by themselves: the election may need the vote of that server once it has returned.
     """
     family = "ip6" if ":" in address else "ip"
     ports = f"{{ {ETCD_PORT}, {POSTGRES_PORT}, {PATRONI_PORT} timeout {ELECTION}s }}"

@@ -9,7 +9,7 @@ from contextlib import suppress
 
 from colonnade.onhost.lib.commands import output_of
 from colonnade.onhost.lib.own_files import read_settings
-from colonnade.onhost.lib.patroni import Cluster, ClusterSettings, exit_on_failure
+from colonnade.onhost.lib.patroni import STAMPS, Cluster, ClusterSettings, exit_on_failure
 
 
 class Settings(ClusterSettings):
@@ -21,6 +21,7 @@ def main(server: str) -> None:
     cluster, slot = Cluster(settings), server.replace("-", "_")
     with exit_on_failure("forget"):
         cluster.etcd.delete(f"{cluster.prefix}members/{server}")
+        cluster.etcd.delete(f"{cluster.prefix}{STAMPS}{server}")
         if has_slot(cluster, slot):
             try:
                 # Meanwhile Patroni drops the slots of all members that are away. Slots in use are not affected.

@@ -19,7 +19,7 @@ from typing import NamedTuple, TypedDict
 from colonnade.onhost.lib.etcd import ABSENT, Access, Key, QuickEtcd, deleting, has_value
 from colonnade.onhost.lib.https import Json
 from colonnade.onhost.lib.own_files import read_settings
-from colonnade.onhost.lib.patroni import is_primary, key_prefix
+from colonnade.onhost.lib.patroni import RESET_TAG, is_primary, key_prefix
 from colonnade.onhost.lib.systemd import warn
 from colonnade.onhost.programs.patroni.commit_probe import Probe, Session
 
@@ -101,7 +101,7 @@ def wal_position(keys: dict[str, Key], server: str) -> int:
 
 def can_take_over(member: Json) -> bool:
     tags = member.get("tags", {})
-    return member["state"] == "running" and not tags.get("nofailover") and not tags.get("corrupt")
+    return member["state"] == "running" and not any(map(tags.get, ("nofailover", "corrupt", RESET_TAG)))
 
 
 def has_successor(keys: dict[str, Key], server: str) -> bool:

@@ -4,7 +4,8 @@
   unless the primary has a bad page.
 - A replica makes no progress for another reason: copy the database anew, unless it has commits that the primary lacks.
 - A replica has started without a leader, and needs more WAL to open: stop it, and Patroni starts it with the leader.
-- A member has caught up after a boot: tag it, so that elections trust its data.
+- A member's disk may be reset some day: keep its stamp. If it was reset and has caught up, let it vote again.
+- No member can be elected: write down why, for `status`.
 - A replication slot was invalidated: drop it, because it protects nothing any more. Patroni creates it again.
 - The primary is lost while no replica is listed as synchronous: list them all, so that Patroni can elect.
 - `colonnade recover` has let commits go without a replica: end that when a replica streams again.
@@ -19,18 +20,19 @@ import time
 from contextlib import suppress
 
 from colonnade.onhost.lib.commands import output_of
-from colonnade.onhost.lib.etcd import ABSENT
+from colonnade.onhost.lib.etcd import ABSENT, Key
+from colonnade.onhost.lib.files import remove, write_atomically
 from colonnade.onhost.lib.https import Json
 from colonnade.onhost.lib.own_files import read_settings, read_sql
-from colonnade.onhost.lib.patroni import CAUGHT_UP, FAILURES, WITHOUT_REPLICA
+from colonnade.onhost.lib.patroni import BAR_FILE, ELECTION_FILE, FAILURES, RESET_TAG, WITHOUT_REPLICA
 from colonnade.onhost.lib.systemd import notice, warn
 from colonnade.onhost.lib.wal import Lineage, number_of
-from colonnade.onhost.programs.patroni import stalls
+from colonnade.onhost.programs.patroni import election, stalls, stamps
 from colonnade.onhost.programs.patroni.election import Position
 from colonnade.onhost.programs.patroni.member import Member
 
-# Seconds between two checks, and until the member has caught up.
-INTERVAL, AFTER_BOOT = 10, 2
+# Seconds between two checks. A stamp does not show a reset to a snapshot that is more recent than the last check.
+INTERVAL = 5
 # Segments that are fetched at a time, 512 MB. The next ones follow when the replica asks for them.
 BATCH = 32
 # The primary's answer. It also proves that the primary runs, and has all that this replica has.
@@ -58,12 +60,12 @@ def main() -> None:
     of_replica = (allow_election, repair_replica, replace_stuck_replica)
     while True:
         repairs = of_replica if member.is_replica() else (require_replica_again,)
-        for repair in (tag_when_caught_up, drop_lost_slots, *repairs):
+        for repair in (watch_election, drop_lost_slots, *repairs):
             try:
                 repair(member)
             except FAILURES as error:
                 notice(f"{repair.__name__}: {error}")
-        time.sleep(INTERVAL if member.is_tagged else AFTER_BOOT)
+        time.sleep(INTERVAL)
 
 
 def repair_replica(member: Member) -> None:
@@ -144,18 +146,28 @@ def copy_anew(member: Member, why: str) -> bool:
     return True
 
 
-def tag_when_caught_up(member: Member) -> None:
-    """Lets elections trust this member, once it is the primary or has all that the primary had after its boot."""
-    if member.is_tagged or not member.accepts_connections():
-        return
-    status = member.status()
-    member.is_tagged = bool(status.get("tags", {}).get(CAUGHT_UP))
-    if member.is_tagged or not status:
-        return
-    _, primary = member.cluster_and_primary()
-    member.goal = choose_goal(member.goal, primary)
-    if has_caught_up(status, member.goal):
-        member.tag_as_caught_up()
+def watch_election(member: Member) -> None:
+    """Says why no member can be elected, if that is so, and keeps this member's stamp."""
+    keys = member.patroni_keys()
+    if reason := explain_election(keys):
+        write_atomically(ELECTION_FILE, reason, durable=False)
+    else:
+        remove(ELECTION_FILE)
+    if member.accepts_connections():
+        renew_stamp(member, keys)
+
+
+def renew_stamp(member: Member, keys: dict[str, Key]) -> None:
+    """Renews the stamp, and lifts the bar. A member that was reset must first have what a primary has had since."""
+    if stamps.is_reset(member, keys):
+        member.goal = choose_goal(member.goal, member.cluster_and_primary()[1])
+        if not has_caught_up(member.status(), member.goal):
+            return
+    member.goal = None
+    stamps.renew(member, keys)
+    if RESET_TAG in keys.get(f"members/{member.server}", ABSENT).record.get("tags", {}):
+        remove(BAR_FILE)
+        member.change("reload", member.site, member.server, "--force")
 
 
 def drop_lost_slots(member: Member) -> None:
@@ -192,6 +204,20 @@ def require_replica_again(member: Member) -> None:
 
 
 # Decisions
+
+
+def explain_election(keys: dict[str, Key]) -> str:
+    """Returns why the cluster with these keys elects no primary, or nothing."""
+    records = {name.removeprefix("members/"): key.record for name, key in keys.items() if name.startswith("members/")}
+    if "status" not in keys or any(record.get("role") in ("primary", "promoted") for record in records.values()):
+        return ""
+    members = {}
+    for name, record in records.items():
+        if record.get("state") == "running":
+            position, tags = (record.get("timeline", 0), record.get("xlog_location", 0)), record.get("tags", {})
+            members[name] = election.Member(position, RESET_TAG in tags, bool(tags.get("nofailover")))
+    sync, config, failsafe = (keys.get(name, ABSENT).record for name in ("sync", "config", "failsafe"))
+    return election.reason_to_wait(election.read_election(sync, config), members, failsafe)
 
 
 def choose_goal(goal: Position | None, primary: Json) -> Position | None:

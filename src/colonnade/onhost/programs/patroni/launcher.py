@@ -1,9 +1,12 @@
 #!/usr/bin/python3 -I
 # managed by colonnade: change colonnade.toml and apply, not this file
-"""Starts Patroni so that an error of one etcd member makes it ask the next member.
+"""Starts Patroni with two repairs.
 
-For example, a leader of etcd whose disk was slow answers the renewal of a lease with "not a primary lessor". Patroni
-4.0 takes every error that it does not know for a lost lease, and stops a healthy primary at once.
+- An error of one etcd member makes it ask the next member. For example, a leader of etcd whose disk was slow answers
+  the renewal of a lease with "not a primary lessor". Patroni 4.0 takes every error that it does not know for a lost
+  lease, and stops a healthy primary at once.
+- Only a primary writes /failsafe. Patroni lets every holder of the leader key write the members that it sees, and
+  elects no others. So a candidate that is refused or crashes would bar the members that start later, for good.
 
 This is a single file, because Patroni imports it again each time it starts PostgreSQL.
 """
@@ -43,8 +46,21 @@ def repair_etcd_client() -> None:
     Etcd3Client._handle_server_response = read_answer_or_time_out
 
 
+def writes_failsafe(role: str) -> bool:
+    return role in ("primary", "promoted")
+
+
+def repair_failsafe() -> None:
+    """Makes a candidate leave /failsafe as the last primary has written it."""
+    from patroni.ha import Ha
+
+    if list_members := getattr(Ha, "_failsafe_config", None):
+        Ha._failsafe_config = lambda ha: list_members(ha) if writes_failsafe(ha.state_handler.role) else None
+
+
 if __name__ == "__main__":
     from patroni.__main__ import main
 
     repair_etcd_client()
+    repair_failsafe()
     main()

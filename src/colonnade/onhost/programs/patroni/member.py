@@ -11,9 +11,9 @@ import subprocess
 from contextlib import suppress
 
 from colonnade.onhost.lib.commands import output_of
-from colonnade.onhost.lib.files import flush, free_bytes, write_atomically
+from colonnade.onhost.lib.files import flush, free_bytes
 from colonnade.onhost.lib.https import Json
-from colonnade.onhost.lib.patroni import CAUGHT_UP, CAUGHT_UP_FILE, Cluster, ClusterSettings
+from colonnade.onhost.lib.patroni import Cluster, ClusterSettings
 from colonnade.onhost.lib.wal import Lineage, timeline_of
 from colonnade.onhost.programs.patroni.election import Position
 from colonnade.onhost.programs.patroni.stalls import Stall
@@ -37,9 +37,8 @@ class Member(Cluster):
         self.members, self.copy_anew = settings["members"], settings["copy_anew"]
         self.repositories, self.dynamic_file = settings["repositories"], self.paths["dynamic"]
         self.checked_slots: dict[str, int] = {}
-        self.is_tagged = False
         self.goal: Position | None = None
-        """The primary's position when this replica first asked for it."""
+        """The primary's position when this member first asked for it after a reset."""
         self.receiver = ""
         self.stall: Stall | None = None
         self.was_copied = False
@@ -71,11 +70,6 @@ class Member(Cluster):
 
     def is_disk_full(self) -> bool:
         return free_bytes(self.data) < FULL
-
-    def tag_as_caught_up(self) -> None:
-        """Writes the tag, which lasts until the next boot, and has Patroni read it."""
-        write_atomically(CAUGHT_UP_FILE, json.dumps({"tags": {CAUGHT_UP: True}}), durable=False)
-        self.change("reload", self.site, self.server, "--force")
 
     def primary_problem(self) -> str:
         """Returns nothing if the primary has just found all its pages right."""

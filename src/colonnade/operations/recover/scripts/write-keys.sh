@@ -11,3 +11,4 @@ for key in leader failover sync status history optime/leader; do
     ask del "$PREFIX/$key"
 done
 ask del --prefix "$PREFIX/members/"
+ask del --prefix "$PREFIX/stamps/"

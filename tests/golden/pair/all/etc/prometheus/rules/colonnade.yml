@@ -329,6 +329,9 @@ groups:
 
         - If a bulk write is the cause, wait, or cancel it.
 
+        - Do not end a session whose `wait_event` is `SyncRep`. That makes its commit visible, although no replica has the
+        commit.
+
         - If no replica receives WAL, see ReplicaNotStreaming.
 
         - If writes must continue on one server meanwhile, run `colonnade recover`.'
@@ -790,7 +793,7 @@ groups:
       runbook_url: docs/runbooks/NoPrimary.md
       steps: 'Look at:
 
-        - Run `colonnade status`: it names the servers that do not answer, and those for which the election waits.
+        - Run `colonnade status`: it names the servers that do not answer, and says why the election waits.
 
         - Run `patronictl -c /etc/patroni/config.yml list` on a database server.
 
@@ -801,7 +804,7 @@ groups:
         - First start the lost servers, until a majority of the etcd members runs. Without that majority, Patroni elects no
         primary.
 
-        - Then start the other database servers. A server that still replays its WAL holds the election up.
+        - Then start the other database servers. A server has no vote until it has replayed its WAL.
 
         - Drained servers are not promoted. `colonnade status` names them; run `colonnade undrain SERVER`.
 
