@@ -77,6 +77,7 @@ def test_refused(words: str, said: str) -> None:
         "processes.tasks = 'celery -A \"shop\" worker' # mail",
         'processes = { tasks = { command = "x", count = 2 } }',
         'processes.tasks = { command = "x", once = true }',
+        'processes.tasks = "celery -A shop beat"',
         '[apps.web.processes.tasks]\ncommand = "x"',
     ],
 )

@@ -12,6 +12,7 @@ import typer
 
 from colonnade.cli.common.options import DEFAULT_FILE, OutputOption, YesOption
 from colonnade.cli.common.session import log, print_json
+from colonnade.cli.output import live_area
 from colonnade.cli.output.init import as_document, deployment_lines, notes_of, report
 from colonnade.errors import UserError
 from colonnade.init.account import MOST_QUESTIONS, printable
@@ -109,7 +110,8 @@ def _ask_dangerous(draft: Draft) -> None:
     """Asks for yes or no. Dangerous entries after the fifth stay open, and block the spec."""
     for entry in [entry for entry in draft.account.questions if entry.is_dangerous][:MOST_QUESTIONS]:
         question = str(entry).rpartition("? ")[0]
-        entry.answer(typer.confirm(f"{question}?", default=False, err=True))
+        with live_area.hidden():
+            entry.answer(typer.confirm(f"{question}?", default=False, err=True))
 
 
 def _server_table(source: Path) -> tuple[str, tuple[str, ...]]:

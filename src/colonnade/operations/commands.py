@@ -35,7 +35,7 @@ ACTS = May.CONNECT | May.RECORD
 CHANGES = ACTS | May.LOCK
 
 COMMANDS = {
-    "init": May.PROMPT,
+    "init": LOCAL,
     "try": May.PROMPT,
     "check": May.ON_STANDBY,
     "explain": LOCAL,
