@@ -323,7 +323,7 @@ AREAS = {
         _in("lab", "small_server"),
         "components/shared/sizing components/shared/postgres/memory design/limits design/memory_budget",
     ),
-    "nextjs": Area(Cost(3, 5.0), "lab/nextjs", "init/stacks/node_ init/build_variables"),
+    "nextjs": Area(Cost(3, 5.0), "lab/nextjs", "init/stacks/node_ init/stacks/build_variables"),
     "observing": Area(
         Cost(7, 1.7),
         _in("lab/observing", "app_metrics slow events forwarding") + _in("golden", "forwarding"),

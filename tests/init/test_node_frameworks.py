@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from colonnade.init.build_variables import build_variable_notes
+from colonnade.init.stacks.build_variables import build_variable_notes
 from colonnade.spec import load
 from tests.init.projects import NODE, flask, initialised, write
 

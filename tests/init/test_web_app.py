@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.init.python.uploads import unshared_uploads
 from colonnade.init.recognise import recognise
 from colonnade.init.translate.draft import Draft
-from colonnade.init.uploads import unshared_uploads
 
 Project = Callable[..., Draft]
 

@@ -21,8 +21,8 @@ from colonnade.design.mail_ports import mail_notes
 from colonnade.design.plan_notes import connection_notes, plan_notes
 from colonnade.design.ports import require_distinct_ports
 from colonnade.errors import Exit
-from colonnade.init.build_variables import build_variable_notes
-from colonnade.init.uploads import sqlite_url_in_uploads, unshared_uploads
+from colonnade.init.python.uploads import sqlite_url_in_uploads, unshared_uploads
+from colonnade.init.stacks.build_variables import build_variable_notes
 from colonnade.model.app import App
 from colonnade.model.finding import Finding
 from colonnade.model.readiness import Item

@@ -12,7 +12,7 @@ from contextlib import suppress
 from colonnade.components.nftables.api import NftablesOptions
 from colonnade.design.mail_ports import line_to_open, mail_port
 from colonnade.errors import Exit, UserError
-from colonnade.init.uploads import unshared_uploads
+from colonnade.init.python.uploads import unshared_uploads
 from colonnade.model.app import App
 from colonnade.model.python_versions import DEBIANS
 from colonnade.model.site import Site

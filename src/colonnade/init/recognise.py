@@ -6,7 +6,6 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from colonnade.init.build_variables import declared_arguments
 from colonnade.init.declarations import Declaration, Note, web_command
 from colonnade.init.formats.choose_deployment import Project, choose_deployment
 from colonnade.init.formats.deployment import Deployment
@@ -23,6 +22,7 @@ from colonnade.init.python.python_version import read_python
 from colonnade.init.python.read_app import PythonApp
 from colonnade.init.python.sources import read_modules
 from colonnade.init.stacks import node_image
+from colonnade.init.stacks.build_variables import declared_arguments
 from colonnade.init.stacks.conventions import framework_folder, read_conventions
 from colonnade.init.stacks.packages import read_packages
 from colonnade.init.translate.draft import Draft

@@ -37,7 +37,7 @@ from colonnade.init.python.settings_modules import (
     source_folder,
 )
 from colonnade.init.python.sources import DEVELOPERS, Module, argument, name_of, named_from, text_of
-from colonnade.init.uploads import uploads_folder
+from colonnade.init.python.uploads import uploads_folder
 from colonnade.operations.deploy.build.app_servers import SITE_SETTINGS
 
 MODULE = SITE_SETTINGS.removesuffix(".py")

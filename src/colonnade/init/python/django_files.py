@@ -13,8 +13,8 @@ from colonnade.init import questions
 from colonnade.init.declarations import Declaration, Doubt, Key, Note, Unused
 from colonnade.init.project.private_files import is_private
 from colonnade.init.python.sources import Module, argument, name_of, text_of, texts_in
+from colonnade.init.python.uploads import path_of, uploads_folder
 from colonnade.init.python.variables import literal
-from colonnade.init.uploads import path_of, uploads_folder
 
 LOGIN = re.compile(rb"(login|permission|staff_member)_required|(Login|Permission)RequiredMixin|IsAuthenticated")
 GUARDS = re.compile(rb"(?i)sendfile|x-accel-redirect|private_storage|protected_media|FileResponse\(")

@@ -9,12 +9,12 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.init import questions
-from colonnade.init.build_variables import with_compiled_variables
 from colonnade.init.declarations import BuildArgument, Declaration, Doubt, FileRead, Key
 from colonnade.init.formats.deployment import Deployment
 from colonnade.init.formats.heroku import APTFILE, read_aptfile
 from colonnade.init.project.documents import as_table, as_text, read_document, read_text
 from colonnade.init.project.manifests import OF_OTHERS, install_command
+from colonnade.init.stacks.build_variables import with_compiled_variables
 from colonnade.init.stacks.folder import Folder
 from colonnade.init.stacks.node_frameworks import (
     ACTIONS_KEY,
