@@ -1,6 +1,7 @@
 """What a restart, a changed variable and a changed line take, beyond the start of the worker itself.
 
-On the lab of a spec with one server. The canary's wait is subtracted. The app is changed in a copy of its folder.
+On the lab of a spec with one server. The canary's wait is subtracted, and the spec needs `watch = 0`.
+The app is changed in a copy of its folder.
 """
 
 from __future__ import annotations

@@ -222,7 +222,7 @@ def test_an_apps_logs_include_its_requests_and_no_others():
 def test_the_log_of_an_app_has_the_queries_that_a_database_server_has_ended(tmp_path) -> None:
     servers = {"all": {"a": "203.0.113.11"}}
     keys = {"path": ".", "wsgi": "shop:app"}
-    apps = {"web": {**keys, "limit_requests": True}, "older": {**keys, "prefix": "/older"}}
+    apps = {"web": keys, "older": {**keys, "prefix": "/older", "limit_requests": False}}
     design = design_of(load(write_project({**SITE, "servers": servers, "apps": apps}, tmp_path)).site)
 
     def readers(app: str) -> list[str]:

@@ -45,7 +45,7 @@ class Note:
 def pool(url: str) -> ConnectionPool:
     """Opens in the background, so the process starts and answers /healthz with no database in sight.
 
-    PgBouncer holds clients while the primary moves, so the time to wait must outlast a failover.
+    The site holds new connections while the primary moves, so the time to wait must outlast a failover.
     """
     return ConnectionPool(url, min_size=1, max_size=5, timeout=40, kwargs=dict(PLAIN), open=True)
 

@@ -35,12 +35,11 @@ KEPT = "SELECT id FROM entries WHERE key = %(key)s"
 
 
 def pool(url: str) -> Pool:
-    """A small one: PgBouncer keeps the real one, and holds clients while the primary moves.
+    """Returns a pool that opens in the background.
 
-    Its transactions go to any server connection, so nothing may be prepared on one. No test query before use: it
-    would cost a round trip for each request, and connections to PgBouncer survive a failover. PgBouncer may hold a
-    new client's login as long as a query, so the time to connect must outlast a failover. Everything autocommits:
-    each statement is a transaction of its own, which saves two round trips.
+    Nothing is prepared, so the app also runs with `pool = "transaction"`. No test query before use: it would cost a
+    round trip for each request. The site holds a new connection during a failover, so the time to connect must outlast
+    one. Everything autocommits: each statement is a transaction of its own, which saves two round trips.
     """
     options = {"autocommit": True, "row_factory": namedtuple_row, "prepare_threshold": None, "connect_timeout": 40}
     return AsyncConnectionPool(url, min_size=1, max_size=10, open=False, kwargs=options)

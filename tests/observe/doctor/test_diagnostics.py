@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 import pytest
 
 from colonnade.components.alertmanager.options import AlertsOptions
 from colonnade.components.exporters.patched import METRIC
+from colonnade.model.app import Database
 from colonnade.model.diagnostic import DAY, Answer, Diagnostic, Series
 from colonnade.model.probe import Output
 from colonnade.observe.doctor.diagnose import diagnostics_of
@@ -19,8 +21,9 @@ from tests.sites import LETSENCRYPT, design_of, example, with_options
 
 NOW = 1_790_000_000.0
 ALERTS = AlertsOptions.model_validate({"webhook": "https://hooks.example.com/alerts"})
-# Every role on each server, certificates from a CA and receivers of alerts.
-LAYOUT = design_of(with_options(with_options(example("trio"), LETSENCRYPT), ALERTS)).layout
+# Every role on each server, a transaction pool, certificates from a CA and receivers of alerts.
+POOLED = replace(example("trio"), apps=(replace(example("trio").apps[0], database=Database("transaction")),))
+LAYOUT = design_of(with_options(with_options(POOLED, LETSENCRYPT), ALERTS)).layout
 DIAGNOSTICS = {diagnostic.name: diagnostic for diagnostic in diagnostics_of(LAYOUT, LAYOUT.site.servers[0])}
 PUBLIC = next(name for name in DIAGNOSTICS if name.startswith("certificate of"))
 HOST = PUBLIC.removeprefix("certificate of ")
