@@ -52,6 +52,16 @@ def test_journal_access_log_and_metrics_arrive(site, receivers):
     assert {login for login, _ in receivers.writes} == {"Basic " + b64encode(b"shop:pass: word").decode()}
 
 
+def test_the_values_of_queries_stay_on_the_server(site, receivers):
+    queries = ("SELECT pg_sleep(1.1),\n'private-slow'", "SELECT\n'private-wrong'::int")
+    for text in queries:
+        site.run("psql", "-e", "lab", "--", "-c", text, check=False)
+    await_logs(site, receivers, "after-the-queries")
+    journal = on(site, "a", "journalctl -u patroni -o cat")
+    assert "private-slow" in journal and "private-wrong" in journal
+    assert not receivers.lines_with("private-")
+
+
 def test_lines_wait_in_the_journal_for_a_dead_receiver(site, receivers):
     await_logs(site, receivers, "before-the-end")
     receivers.stop()
