@@ -168,21 +168,15 @@ def test_open_tabs_go_on_when_the_server_with_the_address_is_lost(
         chatter.tab.page.context.close()
 
 
-def test_without_its_keys_a_tab_breaks_and_deploy_prints_the_keys(site: LabSite, browser: Browser) -> None:
+def test_without_any_key_a_tab_outlives_a_deploy(site: LabSite, browser: Browser) -> None:
     """The server of this app answers an unknown path with the front page, and names no lifetime."""
     start, table, rest = site.spec.read_text().partition("[apps.vite]\n")
     rest, count = re.subn(r"(?m)^static\w* = .*\n", "", rest)
     assert count == 3
     site.spec.write_text(start + table + rest)
     site.run("apply", "-e", "lab", "--yes")
+    site.run("deploy", "-e", "lab", "--app", "vite")
     shopper = new_shopper(browser, "vite")
     write_release(site.spec.parent.parent, "vite", NEW)
     deployed = site.run("deploy", "-e", "lab", "--app", "vite")
-    shopper.tab.page.set_default_timeout(10_000)
-    assert any(re.search(r"/assets/Cart-.*: 200 text/html", problem) for problem in shopper.shop())
-
-    lines = re.findall(r"static\w* = .*\n", deployed.stdout + deployed.stderr)
-    assert lines == ['static = "/app/dist/assets"\n', 'static_url = "/assets/"\n'], deployed
-    site.spec.write_text(start + table + "".join(lines) + rest)
-    site.run("apply", "-e", "lab", "--yes")
-    assert new_shopper(browser, "vite").shop() == [], "the live release has no static folder yet"
+    assert shopper.shop() == [] and "static" not in deployed.stderr

@@ -16,6 +16,7 @@ from colonnade.components.shared.rendering import render
 from colonnade.components.shared.server_certificate import server_certificate
 from colonnade.components.shared.sizing import nginx_connections, open_files
 from colonnade.components.shared.timeouts import LONGEST_SILENCE
+from colonnade.model import bundled_files
 from colonnade.model.component import Component, Tier, any_tier
 from colonnade.model.custom_domains import apps_with_custom_domains, nginx_host
 from colonnade.model.fault import Fault
@@ -57,6 +58,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         has_large_bodies=options.max_body != MAX_BODY,
         tls=certificate,
         health=HEALTH,
+        bundled=bundled_files,
         web_mark=web_mark,
         root=STATIC,
         access_log=access_log.ACCESS_LOG.path,

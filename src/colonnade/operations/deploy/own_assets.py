@@ -1,4 +1,4 @@
-"""Warns of an app without `static` whose pages need hashed files of their release. hashed_files.py decides."""
+"""Warns of an app without `static` whose pages need the hashed files of an unknown bundler. See hashed_files.py."""
 
 from __future__ import annotations
 
@@ -37,7 +37,9 @@ async def read_own_assets(deploys: Sequence[AppDeploy]) -> list[OwnAssets]:
     """Reads which files the live page of each such app names. A deploy calls this before its first change."""
     assets = []
     for deploy in deploys:
-        if not (deploy.app.static or deploy.app.private) and (files := own_files(_release_paths(deploy))):
+        # With static files in the release, nginx keeps what the app's bundler has written.
+        is_kept = deploy.app.static or deploy.bundle.of("static")
+        if not (is_kept or deploy.app.private) and (files := own_files(_release_paths(deploy))):
             servers = deploy.releases.servers
             assets.append(OwnAssets(servers, files, await _page_files(servers) if deploy.state.live else {}))
     return assets

@@ -19,7 +19,7 @@ from colonnade.operations.deploy.build.image_start import INITIAL, ImageConfig
 from colonnade.operations.deploy.build.image_tree import ImageTree
 from colonnade.operations.deploy.build.layer import Layer, layer
 from colonnade.operations.deploy.build.own_files import is_own
-from colonnade.operations.deploy.build.static_files import served
+from colonnade.operations.deploy.build.static_files import bundled, served
 from colonnade.operations.deploy.build.uploads import kept_folders, report_local_files
 
 ACCOUNTS = ("passwd", "group")
@@ -57,6 +57,8 @@ def layers(app: App, image: ContainerImage, config: ImageConfig, tree: ImageTree
     """Yields the static layer, if the app has one, then the root layer. Changes `tree` for the root layer."""
     if app.static:
         yield layer("static", served(tuple(_static(app, app.static, config, tree))))
+    elif kept := bundled(app, tree.members.values()):
+        yield layer("static", served(kept))
     for path in image.writable:
         _make_writable(app, path, config, tree)
     for path, target in kept_folders(app).items():

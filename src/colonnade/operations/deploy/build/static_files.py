@@ -8,15 +8,16 @@ from pathlib import Path, PurePosixPath
 
 from colonnade.errors import UserError
 from colonnade.model.app import App
+from colonnade.model.bundled_files import keeps_bundled_files, kept_name
 from colonnade.operations.deploy.build.archive import Member, compress, stamp
 
 TEXT = re.compile(r"\.(css|csv|html?|ico|js|json|map|md|mjs|otf|svg|ttf|txt|wasm|webmanifest|xml)$", re.IGNORECASE)
 
 
 def collect(app: App, root: Path, tree: Iterable[Member]) -> tuple[Member, ...]:
-    """Returns the files of the app's static folder, named from there."""
+    """Returns the files of the app's static folder, named from there. Without that folder, those of a bundler."""
     if app.static is None:
-        return ()
+        return bundled(app, tree)
     where, folder = f"apps.{app.spec_name}.static", PurePosixPath(app.static).as_posix()
     if not (root / folder).is_dir():
         raise UserError(where, f"{app.path / folder} is not a folder", "make it, leave static out, or set collect")
@@ -26,6 +27,13 @@ def collect(app: App, root: Path, tree: Iterable[Member]) -> tuple[Member, ...]:
             where, f"no file to serve in {app.path / folder}", "check that .colonnadeignore does not exclude them"
         )
     return members
+
+
+def bundled(app: App, tree: Iterable[Member]) -> tuple[Member, ...]:
+    """Returns the scripts and stylesheets that a bundler has written into the release, named as nginx seeks them."""
+    regular = (member for member in tree if not member.folder and member.target is None)
+    by_name = {name: member for member in regular if keeps_bundled_files(app) and (name := kept_name(member.name))}
+    return tuple(Member(name, member.content, size=member.size) for name, member in sorted(by_name.items()))
 
 
 def files(app: App, path: Path, tree: Iterable[Member]) -> tuple[Member, ...]:
