@@ -127,7 +127,12 @@ def test_a_health_path_is_one_word_of_the_probes_shell() -> None:
     ],
 )
 def test_the_probe_asks_the_worker_itself(text: str, status: str, words: str) -> None:
-    assert read_worker("web", Output(0, text))[:2] == (status, words)
+    assert read_worker(APP, Output(0, text))[:2] == (status, words)
+
+
+def test_a_failing_front_page_leaves_a_worker_healthy() -> None:
+    app = replace(APP, has_health_page=False)
+    assert [read_worker(app, Output(0, f"HTTP={code} RELEASE=r7"))[0] for code in ("500", "000")] == ["ok", "down"]
 
 
 @pytest.mark.parametrize(("memory", "limit"), [(None, "80%"), ("512M", "512M")])

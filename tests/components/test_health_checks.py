@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+import asyncio
 import re
 from dataclasses import replace
 
+import pytest
+
 from colonnade.components.local_proxy import CONFIG
+from colonnade.model.app import ALIVE_PATH
+from colonnade.onhost.programs.app import colonnade_scoreboard
 from tests.sites import design_of, designed, example, file_of
 
 
@@ -29,9 +34,29 @@ def test_a_program_without_tls_is_asked_directly() -> None:
     assert "checks-web" not in config
 
 
+@pytest.mark.parametrize(("keys", "paths"), [({}, [ALIVE_PATH]), ({"asgi": None, "command": "./serve"}, [])])
+def test_without_a_health_page_no_check_asks_the_app(keys, paths) -> None:
+    site = example("guestbook")
+    app = replace(site.apps[0], health="/", has_health_page=False, **keys)
+    backend = section(file_of(design_of(replace(site, apps=(app,))), "web1", CONFIG), "backend app-web")
+    assert re.findall(r"http-check send meth GET uri (\S+)", backend) == paths
+
+
 def test_only_the_workers_of_a_single_server_are_checked_less_often() -> None:
     three = replace(example("trio"), vips=())
     for site, is_slower in ((three, False), (replace(three, servers=three.servers[:1]), True)):
         config = file_of(design_of(site), "a", CONFIG)
         assert ("default-server inter 2s\n" in section(config, "backend app-web")) is is_slower
         assert ("max-spread-checks 500ms\n" in config) is is_slower
+
+
+def test_a_python_worker_answers_that_check_without_its_app(monkeypatch) -> None:
+    monkeypatch.setattr(colonnade_scoreboard.faulthandler, "register", lambda *_, **__: None)
+    statuses = []
+
+    async def send(message):
+        statuses.append(message.get("status"))
+
+    colonnade_scoreboard.wsgi(None)({"PATH_INFO": ALIVE_PATH}, lambda status, _: statuses.append(status))
+    asyncio.run(colonnade_scoreboard.asgi(None)({"type": "http", "path": ALIVE_PATH, "headers": []}, None, send))
+    assert statuses == ["200 OK", 200, None]

@@ -28,6 +28,7 @@ apps.my_docs = { path = ".", command = "serve", workers = 3, prefix = "/docs", p
 [apps.web]
 path = "."
 command = "serve"
+health = "/"
 workers = 3
 sticky = true
 page_cache = true

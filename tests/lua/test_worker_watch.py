@@ -23,11 +23,11 @@ from tests.lua.workers import packages as packages
 
 pytestmark = pytest.mark.lab
 APPS = {
-    "granian": 'wsgi = "pages_app:wsgi", limit_requests = false',
-    "gunicorn": 'wsgi = "pages_app:wsgi", server = "gunicorn", limit_requests = false',
-    "asgi": 'asgi = "pages_app:asgi", limit_requests = false',
-    "uvicorn": 'asgi = "pages_app:asgi", server = "uvicorn", limit_requests = false',
-    "single": 'wsgi = "pages_app:wsgi", concurrency = 1, limit_requests = false',
+    "granian": 'wsgi = "pages_app:wsgi", limit_requests = false, health = "/"',
+    "gunicorn": 'wsgi = "pages_app:wsgi", server = "gunicorn", limit_requests = false, health = "/"',
+    "asgi": 'asgi = "pages_app:asgi", limit_requests = false, health = "/"',
+    "uvicorn": 'asgi = "pages_app:asgi", server = "uvicorn", limit_requests = false, health = "/"',
+    "single": 'wsgi = "pages_app:wsgi", concurrency = 1, limit_requests = false, health = "/"',
     "limited": 'wsgi = "pages_app:wsgi", concurrency = 4',
 }
 SITE = ONE_SERVER + "".join(

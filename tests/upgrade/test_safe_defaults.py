@@ -21,6 +21,7 @@ def test_the_plan_has_the_line_that_keeps_each_old_value(reviewed):
         'pool = "transaction" in [apps.web.database]',
         "limit_requests = false in [apps.web]",
         "watch = 0 in [apps.web]",
+        'health = "/" in [apps.web]',
         "restart_after_failover = false in [apps.web]",
         "drain = 30 in [apps.web.processes.tasks]",
         "once = false in [apps.web.processes.huey]",

@@ -14,6 +14,9 @@ from colonnade.model.readers import Reader
 FIRST_CACHE_PORT, CACHE_PORTS = 10_000, 5_000
 """Below the ports of outgoing connections (15000 to 65000), above those of the workers."""
 VAR_TMP = "/var/tmp"  # noqa: S108 - each unit has its own
+ALIVE_PATH = "/-/colonnade-alive"
+"""A Python worker answers there without its app: see colonnade_scoreboard.py."""
+HEALTHY, NO_PUBLIC_PAGE = range(200, 400), (401, 403, 404, 405)
 StopSignal = Literal["SIGTERM", "SIGINT", "SIGQUIT", "SIGHUP", "SIGUSR1", "SIGUSR2", "SIGWINCH"]
 
 
@@ -225,6 +228,8 @@ class App:
     collect: str | None = None
     """Command that makes the static folder, on an app server."""
     health: str = "/"
+    has_health_page: bool = True
+    """False if the spec names no `health`. That is then the front page, which no proxy may request all the time."""
     metrics: str | None = None
     """Path at which each worker has metrics for the monitors. Visitors do not reach it."""
     warm: tuple[str, ...] = ("/",)
@@ -294,6 +299,15 @@ class App:
     def asks_for_var_tmp(self) -> bool:
         """Returns whether a variable such as TMPDIR asks for files that are too large for memory."""
         return self.tmp_size is None and any(value.startswith(VAR_TMP) for _, value in self.env)
+
+    @property
+    def probed_path(self) -> str:
+        """Returns the path at which a worker is asked whether it lives."""
+        return self.health if self.has_health_page or self.runtime != "python" else ALIVE_PATH
+
+    def is_healthy(self, status: int) -> bool:
+        """Returns whether a working app answers `health` with this status. An app need not have a public front page."""
+        return status in HEALTHY or (status in NO_PUBLIC_PAGE and not self.has_health_page)
 
     @property
     def has_deploy_account(self) -> bool:

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from time import perf_counter
 
+from colonnade.model.app import App
 from colonnade.model.probe import ProbeFacts, Reading, Status
 from colonnade.model.site import Site
 from colonnade.observe.https import NO_HEADERS, get
@@ -34,8 +35,13 @@ async def check_from_outside(site: Site, ca_cert: str, headers: Mapping[str, str
     context = ssl.create_default_context(cadata=ca_cert)
     unrouted = unrouted_addresses(site)
     checks = [check_address(a, host, path, context, headers) for a in site.addresses if a not in unrouted]
-    readings = [_with_cause(site, reading) for reading in await asyncio.gather(*checks)]
+    readings = [_with_cause(site, judged_for(app, reading)) for reading in await asyncio.gather(*checks)]
     return (*readings, *(Reading("outside", a, Status.UNKNOWN, NO_ROUTE) for a in unrouted))
+
+
+def judged_for(app: App | None, reading: Reading) -> Reading:
+    """Returns the reading of the app's `health`, as ok if the app is meant to answer with that status."""
+    return replace(reading, status=Status.OK) if app and app.is_healthy(reading.facts.status or 0) else reading
 
 
 def _with_cause(site: Site, reading: Reading) -> Reading:

@@ -13,7 +13,7 @@ from colonnade.components.app.api import root
 from colonnade.components.haproxy.api import own_headers
 from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.model.probe import Reading, Status
+from colonnade.model.probe import Reading
 from colonnade.model.progress import server_lines
 from colonnade.model.site import Role, Site
 from colonnade.observe.external_check import check_address
@@ -135,7 +135,7 @@ async def _ask_at(session: Session, app: App, address: str) -> str:
     site, context = session.site, ssl.create_default_context(cadata=session.visitor_cas)
     host, headers = site.host_of(app), own_headers(site, session.vault)
     health = await check_address(address, host, app.health, context, headers)
-    if health.status is not Status.OK:
+    if not app.is_healthy(health.facts.status or 0):
         return _describe(app.health, health)
     for path in app.warm:
         page = await check_address(address, host, path, context, headers, app.timeout)

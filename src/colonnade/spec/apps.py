@@ -216,6 +216,7 @@ def _app(name: str, app: AppTable, folder: Path, position: int, timeout: int) ->
         hosts=app.host,
         static_url=app.static_at,
         health=app.health or app.prefix,
+        has_health_page=bool(app.health),
         warm=app.warm or (app.prefix,),
         timeout=app.timeout or timeout,
         env=tuple(sorted(app.env.items())),

@@ -188,7 +188,7 @@ class Rounds:
                     report.add(app.spec_name, WORKER, replace(fact, subject=NO_ANSWER))
                     return False
                 continue
-            if status < HTTPStatus.BAD_REQUEST:
+            if app.is_healthy(status):
                 return True
             failing_since = failing_since or monotonic()
             if is_over or (monotonic() - failing_since > STEADY and status != HTTPStatus.SERVICE_UNAVAILABLE):

@@ -20,6 +20,7 @@ CHANGES: Mapping[str, tuple[Entry, ...]] = {
     "0.8.0": (
         safe_defaults.sessions,
         safe_defaults.protections,
+        safe_defaults.requests_past_the_app,
         safe_defaults.processes,
         safe_defaults.eviction,
         safe_defaults.mail_ports,

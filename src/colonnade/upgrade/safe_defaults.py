@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from colonnade.components.shared.postgres.connections import budgets
+from colonnade.model.bundled_files import keeps_bundled_files
 from colonnade.model.upgrade import DefaultChange
 from colonnade.upgrade.old_site import OldSite
 
@@ -31,6 +32,15 @@ def protections(old: OldSite) -> Iterator[DefaultChange]:
         yield DefaultChange(f"{table}.watch", "visitors try each release for up to 30 s, and a bad one goes back", "0")
         if any(process.restart_after_failover is None for process in app.processes):
             yield DefaultChange(f"{table}.restart_after_failover", "processes restart after a failover", "false")
+
+
+def requests_past_the_app(old: OldSite) -> Iterator[DefaultChange]:
+    """Yields the changes by which health checks, and requests for a bundler's files, no longer reach an app."""
+    for app in old.site.apps:
+        table = f"apps.{app.spec_name}"
+        yield DefaultChange(f"{table}.health", "health checks no longer request the front page", f'"{app.prefix}"')
+        if keeps_bundled_files(app):
+            yield DefaultChange(f"{table}.static", "if the next release has a bundler's scripts, nginx serves them")
 
 
 def processes(old: OldSite) -> Iterator[DefaultChange]:

@@ -41,7 +41,7 @@ CONTEXT = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 )
 def test_only_the_workers_own_good_answer_counts(status: int, by: str, problem: str) -> None:
     reply = Reply("app1-1", "/healthz", status, by)
-    assert ("" if reply.is_healthy else reply.problem) == problem
+    assert ("" if reply.is_healthy(APP) else reply.problem) == problem
 
 
 def test_the_workers_of_a_server_have_the_endpoints_names() -> None:
@@ -157,7 +157,7 @@ def test_a_worker_that_ends_again_and_again_is_not_waited_for(monkeypatch: pytes
 HANGS, ANOTHER, CRASHES, STATIC, SLOW = "hangs", "another worker", "crashes", "static file", "takes 20 s"
 
 
-def judge(monkeypatch, new, live=200, *, judged=True):
+def judge(monkeypatch, new, live=200, *, judged=True, app=APP):
     """Runs the gate on a healthy worker whose `/` behaves like `new`, or like each of a list in turn.
 
     Returns the seconds that have passed. `live` is None for a first release.
@@ -185,7 +185,7 @@ def judge(monkeypatch, new, live=200, *, judged=True):
     monkeypatch.setattr(module, "monotonic", lambda: seconds[0])
     monkeypatch.setattr(module, "SOON", 0)
     workers = (("app1-1",) if live else ()) if judged else None
-    asyncio.run(HealthGate(LAYOUT, APP, CONTEXT).wait_healthy(("app1-1b",), 30, None, workers))
+    asyncio.run(HealthGate(LAYOUT, app, CONTEXT).wait_healthy(("app1-1b",), 30, None, workers))
     return seconds[0]
 
 
@@ -219,3 +219,11 @@ def test_a_page_passes_if_it_answers_in_the_end_or_fails_in_the_live_release_too
 def test_a_slow_page_is_waited_for_once_and_by_a_rollback_only_briefly(monkeypatch):
     assert judge(monkeypatch, SLOW) == 20.5
     assert judge(monkeypatch, HANGS, judged=False) == 3.5
+
+
+def test_an_app_without_a_health_page_needs_no_front_page_unless_the_live_release_has_one(monkeypatch):
+    app = replace(APP, health="/", has_health_page=False)
+    for live in (None, 404):
+        judge(monkeypatch, 404, live, app=app)
+    with pytest.raises(Unhealthy, match="answers 404 on /, and the live release does not"):
+        judge(monkeypatch, 404, 200, app=app)

@@ -30,12 +30,13 @@ SHOW_PROCESS = (
 OUT_OF_MEMORY = re.compile(r"^OOM=(\d+).*\n?", re.MULTILINE)
 
 
-def read_worker(app: str, output: Output) -> Result:
+def read_worker(app: App, output: Output) -> Result:
     """Reads `HTTP=CODE CURL=EXIT` of the worker's health path, then `RELEASE=ID` of the server's current release."""
     properties = dict(word.split("=", 1) for word in output.text.split())
     release, code = properties.get("RELEASE", ""), properties["HTTP"]
-    facts = ProbeFacts(app=app, release=release) if release else NO_FACTS
-    if code.startswith(("2", "3")):
+    facts = ProbeFacts(app=app.name, release=release) if release else NO_FACTS
+    # Without a health page any answer will do: a front page that fails is one broken page.
+    if app.is_healthy(int(code)) or (int(code) and not app.has_health_page):
         return Status.OK, f"release {release}", facts
     if code == "000" and f"CURL={CURL_TIMED_OUT}" in output.text.split():
         return Status.UNKNOWN, NO_ANSWER, facts
@@ -145,12 +146,12 @@ def worker_probes(layout: Layout, server: Server, app: App) -> Iterable[Probe]:
         host = f"-H 'Host: {layout.site.host_of(app)}'"
         reach = f"{host} --connect-to ::{host_port(server.address, '$port')}"
         schemes = ("https" if tls else "http" for tls in layout.tls_variants(app))
-        urls = (shlex.quote(f"{scheme}://{name}{app.health}") for scheme in schemes)
+        urls = (shlex.quote(f"{scheme}://{name}{app.probed_path}") for scheme in schemes)
         # Of two answers the last counts.
         answer = " || ".join(f"{ask} {reach} {url}" for url in urls)
         current = f"readlink {RELEASES}/{app.name}/current | sed 's,.*/,RELEASE=,'"
         kill = last_memory_kill(AppUnit(app.name, instance=f"{worker}$suffix").service)
-        read = partial(read_with_memory_kill, partial(read_worker, app.name))
+        read = partial(read_with_memory_kill, partial(read_worker, app))
         yield Probe("app", unit(app, worker), f"{at}; {answer}; {current}; {kill}", read)
 
 

@@ -70,7 +70,9 @@ def app_settings(layout: Layout, server: Server, app: App) -> AppSettings:
         "name": app.name,
         "folder": root(app),
         "instances": [instance_name(worker, slot) for worker, slot in instances(app)],
-        "health_request": f"GET {app.health} HTTP/1.1\r\nHost: {layout.site.host_of(app)}\r\nConnection: close\r\n\r\n",
+        "health_request": (
+            f"GET {app.probed_path} HTTP/1.1\r\nHost: {layout.site.host_of(app)}\r\nConnection: close\r\n\r\n"
+        ),
         "timeout": app.timeout,
         "start": app.start,
         "drain": app.drain,

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from colonnade.components.local_proxy.api import NO_WORKER
+from colonnade.model.app import App
 from colonnade.onhost.programs.deploy_keys.deploy_requests import MOST_PAGES
 from colonnade.onhost.steps.https import VISITORS
 
@@ -48,9 +49,8 @@ class Reply:
             return self.by == self.worker
         return self.status == CLOSED or (0 < self.status < SERVER_ERROR and self.status != NO_WORKER)
 
-    @property
-    def is_healthy(self) -> bool:
-        return self.by == self.worker and 200 <= self.status < CLIENT_ERROR
+    def is_healthy(self, app: App) -> bool:
+        return self.by == self.worker and app.is_healthy(self.status)
 
     @property
     def problem(self) -> str:

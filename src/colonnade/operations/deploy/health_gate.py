@@ -16,7 +16,15 @@ from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.progress import server_lines
 from colonnade.model.site import Server
-from colonnade.operations.deploy.gate_replies import Reply, failure_of, is_excused, needs_visit, next_visits
+from colonnade.operations.deploy.gate_replies import (
+    CLIENT_ERROR,
+    SERVER_ERROR,
+    Reply,
+    failure_of,
+    is_excused,
+    needs_visit,
+    next_visits,
+)
 from colonnade.operations.deploy.gate_route import Balancers, Outcome, Route
 from colonnade.remote.waiting import Wait, waiting_for
 
@@ -66,6 +74,8 @@ class HealthGate:
         """
         route = self._route()
         await self._first_healthy(route, names, within, broken)
+        if live and not self.app.has_health_page:
+            await self._require_front_page(route, names[0], live[0])
         patience = ANSWER if live is None else max(self.app.timeout, self.app.start)
         failures = await self._visit(route, [(name, path) for name in names for path in self.app.warm], patience)
         if live is not None and failures:
@@ -108,10 +118,17 @@ class HealthGate:
             await wait.pause()
             route.change_balancer()
 
+    async def _require_front_page(self, route: Route, new: str, live: str) -> None:
+        """Raises Unhealthy if the new worker lacks the front page that the live worker has."""
+        reply, before = await self._request(route, [(name, self.app.health) for name in (new, live)], ANSWER)
+        if CLIENT_ERROR <= reply.status < SERVER_ERROR and before.by == live and before.status < CLIENT_ERROR:
+            hint = f"if that is meant, set health in [apps.{self.app.spec_name}] to another path, then colonnade apply"
+            raise Unhealthy(f"{reply.problem}, and the live release does not", hint)
+
     async def _round(self, route: Route, names: tuple[str, ...]) -> str:
         """Asks each worker once, and returns the problem of the first unhealthy worker, or nothing."""
         replies = await self._request(route, [(name, self.app.health) for name in names], ANSWER)
-        return next((reply.problem for reply in replies if not reply.is_healthy), "")
+        return next((reply.problem for reply in replies if not reply.is_healthy(self.app)), "")
 
     async def _visit(self, route: Route, pages: Iterable[Page], patience: float) -> list[Reply]:
         """Requests each page several times, and returns the failure of each page that had no good answer."""

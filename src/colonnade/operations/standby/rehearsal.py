@@ -141,6 +141,7 @@ class _Worker:
             ADDRESS=self.remote.server.address,
             HOST=self.layout.site.host_of(self.app),
             START=self.app.start,
+            UNHEALTHY=400 if self.app.has_health_page else 500,
         )
 
     def _unit_file(self, server: Server) -> Iterator[str]:

@@ -182,8 +182,8 @@ class AppTable(Table):
     health: str | None = Field(
         default=None,
         pattern=URL_PATH,
-        description="The path of the health check, which must answer 2xx or 3xx. The default is the app's `prefix`, "
-        "usually `/`.",
+        description="The path of the health check, which must answer 2xx or 3xx. Without the key, the "
+        "proxies request no page of the app, and a deploy checks the front page.",
     )
     metrics: Annotated[str, shaped(CLOSED_PAGE, "a path below /, without a query", "/metrics")] | None = Field(
         default=None,

@@ -16,6 +16,7 @@ import threading
 import time
 from collections.abc import Callable
 from functools import cache
+from http import HTTPStatus
 from typing import Any
 
 Application = Callable[..., Any]
@@ -30,6 +31,8 @@ ROWS = 1024
 SIZE = HEADER.size + ROWS * ROW.size
 PRINT_ONE_STACK, PRINT_ALL_STACKS = 57, 58
 """Real-time signals of Linux."""
+ALIVE_PATH = "/-/colonnade-alive"
+"""The health check of an app without a health page. An answer needs the interpreter, and nothing of the app."""
 SMALL_BODY = 32768
 STANDARD_ERROR = 2
 CLOSE_ON_EXEC = 1
@@ -84,13 +87,20 @@ def may_take_long(accept: str, length: str, transfer_encoding: str) -> bool:
     return "text/event-stream" in accept or bool(transfer_encoding) or (length.isdecimal() and int(length) > SMALL_BODY)
 
 
+def own_status(scoreboard: Scoreboard, path: str) -> HTTPStatus | None:
+    """Returns the status with which the worker itself answers a request that is no visitor's, or None."""
+    if scoreboard.is_leaving():
+        return HTTPStatus.SERVICE_UNAVAILABLE
+    return HTTPStatus.OK if path == ALIVE_PATH else None
+
+
 def wsgi(application: Application) -> Application:
-    """Wraps a WSGI app to record its requests in the scoreboard. A leaving worker answers direct requests 503."""
+    """Wraps a WSGI app to record its requests in the scoreboard. It answers some health checks itself."""
 
     def noted(environ: dict[str, Any], start_response: Application) -> Any:
         scoreboard = scoreboard_of(os.getpid())
-        if "HTTP_X_FORWARDED_FOR" not in environ and scoreboard.is_leaving():
-            start_response("503 Service Unavailable", [("Content-Length", "0")])
+        if "HTTP_X_FORWARDED_FOR" not in environ and (status := own_status(scoreboard, environ["PATH_INFO"])):
+            start_response(f"{status.value} {status.phrase}", [("Content-Length", "0")])
             return []
         headers = (environ.get(name, "") for name in ("HTTP_ACCEPT", "CONTENT_LENGTH", "HTTP_TRANSFER_ENCODING"))
         request = f"{environ['REQUEST_METHOD']} {environ['PATH_INFO']}"
@@ -104,14 +114,14 @@ def wsgi(application: Application) -> Application:
 
 
 def asgi(application: Application) -> Application:
-    """Wraps an ASGI app to record its requests in the scoreboard. A leaving worker answers direct requests 503."""
+    """Wraps an ASGI app to record its requests in the scoreboard. It answers some health checks itself."""
 
     async def noted(scope: dict[str, Any], receive: Application, send: Application) -> Any:
         if scope["type"] != "http":
             return await application(scope, receive, send)
         scoreboard, by_name = scoreboard_of(os.getpid()), dict(scope["headers"])
-        if b"x-forwarded-for" not in by_name and scoreboard.is_leaving():
-            await send({"type": "http.response.start", "status": 503, "headers": []})
+        if b"x-forwarded-for" not in by_name and (status := own_status(scoreboard, scope["path"])):
+            await send({"type": "http.response.start", "status": status.value, "headers": [(b"content-length", b"0")]})
             return await send({"type": "http.response.body"})
         names = (b"accept", b"content-length", b"transfer-encoding")
         headers = (by_name.get(name, b"").decode("latin-1") for name in names)

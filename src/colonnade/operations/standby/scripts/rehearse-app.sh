@@ -1,5 +1,5 @@
 #!/bin/sh
-# Starts one worker as the unit UNIT in the network namespace NAMESPACE, and waits until URL answers.
+# Starts one worker as the unit UNIT in the network namespace NAMESPACE, and waits until URL answers below UNHEALTHY.
 # Its unit file is on standard input. Without URL it only removes the worker.
 set -eu
 file=/run/systemd/system/$UNIT
@@ -19,7 +19,7 @@ deadline=$(($(date +%s) + START))
 until
     status=$(ip netns exec "$NAMESPACE" curl -sk -m 3 -o /dev/null -w '%{http_code}' -H "Host: $HOST" \
         -H 'X-Forwarded-Proto: https' "$URL" || true)
-    [ "$status" -ge 200 ] && [ "$status" -lt 400 ]
+    [ "$status" -ge 200 ] && [ "$status" -lt "$UNHEALTHY" ]
 do
     if [ "$(date +%s)" -ge $deadline ] || ! systemctl --quiet is-active "$UNIT"; then
         echo "the last answer had the status $status"
