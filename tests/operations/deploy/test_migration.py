@@ -16,7 +16,7 @@ from colonnade.operations.deploy.migration_reports import describe_wait
 
 BLOCKER = {"pid": 812, "user": "web", "state": "idle in transaction", "since": 0, "statement": "SELECT\n \x1b[2J 1"}
 WAIT = {"event": "waits", "statement": "ALTER TABLE t", "blockers": [BLOCKER]}
-CANCEL = {**WAIT, "event": "cancelled", "is_undone": True}
+CANCEL = {**WAIT, "event": "cancelled"}
 CLEAN = {"event": "ended", "unrecorded": "", "is_over": True}
 HALF_DONE = {**CLEAN, "unrecorded": "UPDATE prices"}
 

@@ -52,7 +52,7 @@ def guard_units(layout: Layout) -> tuple[str, ...]:
 
 
 def start_command(layout: Layout) -> str:
-    """Returns the command that starts Patroni and its guards. An earlier release may have installed fewer guards."""
+    """Returns the command that starts Patroni and its guards."""
     guards = "".join(f"systemctl start --no-block {unit} 2>/dev/null; " for unit in guard_units(layout))
     return f"{guards}systemctl start --no-block patroni"
 

@@ -31,13 +31,14 @@ from colonnade.model.scripts import shell_script, sql_script
 from colonnade.model.site import Role, Server
 from colonnade.onhost.lib.database_volume import NOT_MOUNTED
 from colonnade.onhost.lib.patroni import ELECTION_FILE
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.programs.patroni import forks
 from colonnade.onhost.steps.patroni_probe import question
 
 UNIT = "patroni.service"
 PROGRESS = "/etc/colonnade/patroni/progress"
 VOLUME = "/etc/colonnade/patroni/volume"
-# An older release may not have installed these programs.
+# `apply` probes a server before it installs these programs.
 PRINT_PROGRESS = f"[ ! -x {PROGRESS} ] || {PROGRESS}"
 WHY_NOT_RUNNING = f"if [ ! -x {VOLUME} ] || {VOLUME} check 2>&1; then {PRINT_PROGRESS}; fi"
 REPLICAS = sql_script("components/patroni", "confirming-replicas")
@@ -117,7 +118,7 @@ def read_promotion(server: str, output: Output) -> Result:
         return Status.UNKNOWN, "patroni does not say how far it is behind", NO_FACTS
     lag = next((member.get("lag") for member in json.loads(output.text)["members"] if member["name"] == server), None)
     if isinstance(lag, int) and lag > ASYNCHRONOUS_LAG:
-        text = f"{lag / 1e6:,.0f} MB behind, which blocks its promotion; without a primary: colonnade recover"
+        text = f"{format_size(lag, 'MB')} behind, which blocks its promotion; without a primary: colonnade recover"
         return Status.DEGRADED, text, NO_FACTS
     return Status.OK, "", NO_FACTS
 

@@ -99,8 +99,7 @@ class Guard:
         elif not self.relay.is_stopped:
             # No other task has run since the ledger was read, so PostgreSQL has got nothing more.
             self.relay.stop()
-            # A deploy key's older colonnade reads is_undone.
-            report("cancelled", **fields, is_undone=True)
+            report("cancelled", **fields)
             await self._end_processes()
 
     def _report_once(self, **fields: Any) -> None:
