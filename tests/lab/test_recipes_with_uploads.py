@@ -82,7 +82,7 @@ def new_project(folder: Path, requirement: str, *command: str) -> LabSite:
     folder.mkdir()
     run_tool(folder, requirement, *command, "mysite", ".")
     site = LabSite(folder / "colonnade.toml")
-    site.run("init")
+    site.run("init", "--from", "requirements.txt")
     renamed(site.spec)
     return site
 
