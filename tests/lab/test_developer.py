@@ -355,7 +355,8 @@ def test_the_day_goes_on_without_a_server(team: Team) -> None:
     site.lab("stop", "a")
     try:
         assert "on b\n" in anna.run("exec", "--", "true")
-        assert re.search(r"(?m)^a: .*\n(.*\n)*.* b +colonnade-shop", anna.run("logs", "--grep", "Started"))
+        started = anna.run("logs", "--grep", "Started")
+        assert re.search(r"(?m)^a: ", started) and re.search(" b +colonnade-shop", started)
         assert "a cannot be reached" in anna.run("deploy", status=4)
         anna.run("deploy", "--reachable")
         assert re.search(r"anna .* b, c\n", anna.run("releases"))

@@ -135,7 +135,7 @@ def logs(
 
     async def print_logs() -> None:
         grouping = Grouping()
-        has_printed = await _print_past(site, query, grouping, is_shown, write, lines)
+        has_printed = await _print_past(site, query, grouping, is_shown, write, lines, follow)
         end_at_work()
         if follow:
             await _follow(site, query, grouping, is_shown, write)
@@ -177,12 +177,18 @@ async def _while_output_is_read(work: Coroutine[None, None, None]) -> None:
 
 
 async def _print_past(
-    site: Site, query: LogQuery, grouping: Grouping, is_shown: Callable[[Entry], bool], write: Writer, lines: int | None
+    site: Site,
+    query: LogQuery,
+    grouping: Grouping,
+    is_shown: Callable[[Entry], bool],
+    write: Writer,
+    lines: int | None,
+    follow: bool,
 ) -> bool:
     """Writes what the servers have logged so far, or its last so many lines. Returns whether there was any."""
     past = replace(query, lines=None if query.lines is None else query.lines + MARGIN)
     kept, has_printed = list[Entry](), False
-    async with aclosing(past_lines(past, site.by_name)) as batches:
+    async with aclosing(past_lines(past, site.by_name, skips_late=follow)) as batches:
         async for batch, read_until in batches:
             for line in batch:
                 grouping.add(line)

@@ -118,16 +118,19 @@ class LogQuery:
         self.failures[server] = error
 
 
-async def past_lines(query: LogQuery, servers: Mapping[str, Server]) -> AsyncGenerator[tuple[list[Line], float], None]:
+async def past_lines(
+    query: LogQuery, servers: Mapping[str, Server], *, skips_late: bool = False
+) -> AsyncGenerator[tuple[list[Line], float], None]:
     """Yields what the servers have logged so far, as `merge_ending` does. The time is infinite after a round's end.
 
     Servers whose logins are late get a second round, so that a lost server holds up no line of the others.
+    A stream needs no such round: it connects to those servers anyway.
     """
     async with AsyncExitStack() as stack:
         logins = {asyncio.create_task(query.log_in(servers[name], stack)): name for name in query.readers}
         stack.push_async_callback(_cancel, logins)
         late = await _late_logins(logins)
-        for is_late in (False, True):
+        for is_late in (False,) if skips_late else (False, True):
             connected = [server for login in logins if (login in late) == is_late and (server := await login)]
             if is_late and connected:
                 names = ", ".join(server.remote.server.name for server in connected)
