@@ -95,6 +95,12 @@ def test_a_printed_size_means_the_same_in_the_spec() -> None:
     assert format_size(size_in_bytes("3.75G"), "MB") == "3,840 MB"
 
 
+def test_no_message_divides_bytes_by_itself() -> None:
+    by_hand = re.compile(r"(/ |>> )[^{}]*\} [kMGT]B")
+    files = (ROOT / "src/colonnade").rglob("*.py")
+    assert [file.name for file in files if by_hand.search(file.read_text())] == [], "use format_size"
+
+
 def test_the_manual_and_the_examples_have_one_spelling() -> None:
     files = [*(page for page in PAGES if page.name != "CHANGELOG.md"), *ROOT.glob("examples/*/*.toml")]
     assert [(name(file), size) for file in files for size in OTHER_SPELLING.findall(file.read_text())] == []
