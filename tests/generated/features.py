@@ -45,10 +45,11 @@ NEEDS = {
 }
 EXCLUDES = {
     "APP.asgi": "APP.wsgi",
-    "APP.asgi APP.wsgi": "APP.command APP.dockerfile APP.image APP.entrypoint APP.port",
+    "APP.asgi APP.wsgi": "APP.command APP.dockerfile APP.image APP.entrypoint APP.env_files APP.port",
     "APP.command APP.port": "APP.server",
     "APP.dockerfile": "APP.image",
     "APP.dockerfile APP.image APP.entrypoint": "APP.server APP.python APP.packages APP.build APP.collect",
+    "APP.env_files": "APP.server APP.python APP.packages APP.build APP.collect",
     "APP.private": "APP.host APP.prefix APP.custom_domains APP.page_cache",
     "APP.disk": "APP.workers APP.processes.*.servers APP.jobs.*.servers",
     "APP.processes.*.once": "APP.processes.*.count APP.processes.*.overlap",

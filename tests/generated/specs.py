@@ -147,7 +147,7 @@ def _app(random, features, label, name):
     (form,) = forms(find(("apps", "web")))
     if not any(f"{label}.{start}" in features for start in STARTS[:2] + STARTS[3:]):
         starts = [start for start in STARTS if features.isdisjoint(conflicts(f"{label}.{start}"))]
-        needs_image = f"{label}.entrypoint" in features
+        needs_image = not features.isdisjoint({f"{label}.entrypoint", f"{label}.env_files"})
         features |= {f"{label}.{random.choice([s for s in starts if s != 'command' or not needs_image])}"}
     keys = frozenset(key.replace(label, "apps.*") for key in features if key.startswith(f"{label}."))
     app = json.loads(json.dumps(Chooser(random, keys).table(form, "apps.*")).replace("APP", name.partition("_")[0]))

@@ -4,7 +4,6 @@ from dataclasses import replace
 
 import pytest
 
-from colonnade.components.app.environment import secret_keys
 from colonnade.components.databases.api import roles_sql
 from colonnade.errors import UserError
 from colonnade.spec import load
@@ -35,7 +34,8 @@ def test_the_locale_c_sorts_by_code_point(tmp_path):
     ("keys", "of_file", "length"), [("", 32, 32), ("", 64, 64), ("secret_key_length = 32", 64, 32)]
 )
 def test_a_key_has_the_length_with_which_its_secrets_file_began(tmp_path, keys, of_file, length):
-    (key,) = secret_keys(replace(VAULT, secret_key_length=of_file), site_with(tmp_path, keys).apps[0])
+    app = site_with(tmp_path, keys).apps[0]
+    (key,) = replace(VAULT, secret_key_length=of_file).secret_keys(app.name, app.secret_key_length)
     assert len(key) == length
 
 

@@ -33,6 +33,8 @@ class ContainerImage:
     """In place of ENTRYPOINT; empty for none."""
     writable: tuple[str, ...] = ()
     """Files and folders that the program changes. Each start begins with the image's content."""
+    env_files: tuple[str, ...] = ()
+    """The files of variables that the image may have."""
 
     def key(self, app: str) -> str:
         """Returns the key of the spec that names the image, such as `apps.web.dockerfile`."""

@@ -151,10 +151,11 @@ def test_secrets_that_the_dockerfile_copied_are_named(
     engine.write("1")
     (tmp_path / "shop/.env").write_text("A=1")
     lines: list[str] = []
-    make(lines.append)
+    with pytest.raises(UserError, match=r'(?s)the image has .env.*add ".env" to .dockerignore.*env_files = \[".env"\]'):
+        make()
+    make(lines.append, image=replace(BUILT, env_files=(".env",)))
     (warning,) = (line for line in lines if "private" in line)
-    assert ".env, certs/a.key (to leave them out" in warning
-    assert '".env" and "**/a.key" to .dockerignore' in warning
+    assert 'private: certs/a.key (to leave them out, add "**/a.key" to .dockerignore' in warning
 
 
 @pytest.mark.parametrize(

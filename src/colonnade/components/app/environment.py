@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
 import re
 from collections.abc import Iterator, Mapping
 from types import MappingProxyType
@@ -109,15 +108,8 @@ def values(
     }
 
 
-def secret_keys(vault: Vault, app: App) -> list[str]:
-    """Return the app's SECRET_KEY, and then its former keys. A long key follows from the short key, so both rotate."""
-    keys = vault.passwords(f"app/{app.name}/secret_key")
-    length = app.secret_key_length or vault.secret_key_length
-    return [hashlib.sha256(key.encode()).hexdigest() if length == 64 else key for key in keys]
-
-
 def _passwords(vault: Vault, app: App) -> dict[str, str]:
-    secret_key, *former_keys = secret_keys(vault, app)
+    secret_key, *former_keys = vault.secret_keys(app.name, app.secret_key_length)
     database = vault.login(app.name, f"postgres/app/{app.name}")
     return {
         "database_user": database.user,

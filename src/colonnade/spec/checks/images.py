@@ -12,7 +12,7 @@ from colonnade.spec.toml.positions import Keys
 
 SOURCES = ("dockerfile", "image")
 OF_BUILD = ("target", "build_args", "build_secrets")
-OF_IMAGE = ("entrypoint", "writable")
+OF_IMAGE = ("entrypoint", "env_files", "writable")
 REASONS = {
     "asgi": ("the image says how its program starts", "remove it, or replace the image's CMD with command"),
     "wsgi": ("the image says how its program starts", "remove it, or replace the image's CMD with command"),
@@ -37,7 +37,7 @@ def problems(app: AppTable, keys: Keys, folder: Path) -> Iterator[Problem]:
         text = f"has no effect with {'asgi' if app.asgi else 'wsgi'}: {app.server} gets its port from colonnade"
         yield Problem((*keys, "port"), text, "remove it", at_key=True)
     if not in_image(app):
-        for key in (*OF_BUILD, "entrypoint"):
+        for key in (*OF_BUILD, "entrypoint", "env_files"):
             if key in given:
                 yield Problem((*keys, key), "has no effect without an image", 'add dockerfile = "…"', at_key=True)
         yield from _absolute_folders(app, keys)

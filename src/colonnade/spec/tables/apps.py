@@ -107,6 +107,12 @@ class AppTable(Table):
         default=None,
         description="The command that replaces the image's `ENTRYPOINT`. An empty text removes the entrypoint.",
     )
+    env_files: tuple[Text, ...] = Field(
+        default=(),
+        examples=[[".env.production"]],
+        description="The `.env` files that the image may have, relative to its `WORKDIR`. `deploy` refuses an image "
+        "with any other such file.",
+    )
     writable: tuple[Annotated[str, Field(pattern=IMAGE_PATH)], ...] = Field(
         default=(),
         examples=[["tmp", "storage/framework"]],

@@ -14,7 +14,7 @@ from colonnade.onhost.lib.sizes import format_size
 from colonnade.operations.deploy.build import image_files
 from colonnade.operations.deploy.build.archive import Member
 from colonnade.operations.deploy.build.build_or_pull import build_or_pull
-from colonnade.operations.deploy.build.image_checks import check_program, size_warning, warnings
+from colonnade.operations.deploy.build.image_checks import check_program, refuse_env_files, size_warning, warnings
 from colonnade.operations.deploy.build.image_start import INITIAL, ImageConfig
 from colonnade.operations.deploy.build.image_tree import ImageTree
 from colonnade.operations.deploy.build.layer import Layer, layer
@@ -47,6 +47,7 @@ def build_image(
     size = sum(path.stat().st_size for path in files.iterdir())
     log(f"{app.name}: image of {format_size(size)}, {perf_counter() - began:.1f} s")
     check_program(app, config, tree, where)
+    refuse_env_files(app, image, config, tree)
     report_local_files(app, cache, log, config.folder)
     for warning in warnings(app, config, tree):
         log(f"warning: {app.name}: {warning}")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
@@ -9,11 +10,12 @@ from posixpath import join, normpath
 
 from colonnade.errors import UserError
 from colonnade.model.app import App
+from colonnade.model.container_image import ContainerImage
 from colonnade.model.plurals import first_few
 from colonnade.onhost.lib.sizes import format_size
 from colonnade.operations.deploy.build.image_start import PATH, ImageConfig, small_text
 from colonnade.operations.deploy.build.image_tree import ImageTree
-from colonnade.operations.deploy.build.private_files import is_private_file, is_private_folder
+from colonnade.operations.deploy.build.private_files import VARIABLES, is_private_file, is_private_folder
 from colonnade.operations.deploy.build.programs import programs_of
 from colonnade.operations.deploy.build.uploads import kept_folders
 
@@ -96,8 +98,23 @@ def start_warnings(lines: list[str]) -> Iterator[str]:
         )
 
 
+def refuse_env_files(app: App, image: ContainerImage, config: ImageConfig, tree: ImageTree) -> None:
+    """Raises UserError if the image has a file of variables that the spec does not name: it may have secrets."""
+    files = [name for name in private_files(config, tree) if _is_env_file(name)]
+    if unnamed := [name for name in files if name not in image.env_files]:
+        lines = " and ".join(f'"{ignored_as(app.path, name)}"' for name in unnamed[:SHOWN])
+        key = f"env_files = {json.dumps(files)} in [apps.{app.spec_name}]"
+        hint = f"add {lines} to .dockerignore; or, if it has no secret, write {key}"
+        raise UserError(image.key(app.spec_name), f"the image has {first_few(unnamed, SHOWN)}", hint)
+
+
+def _is_env_file(name: str) -> bool:
+    path = PurePosixPath(name)
+    return bool(VARIABLES.match(path.name)) or path.name == ".envs"
+
+
 def warnings(app: App, config: ImageConfig, tree: ImageTree) -> Iterator[str]:
-    if private := private_files(config, tree):
+    if private := [name for name in private_files(config, tree) if not _is_env_file(name)]:
         named = first_few(private, SHOWN)
         lines = " and ".join(f'"{ignored_as(app.path, name)}"' for name in private[:SHOWN])
         yield f"the image has files that look private: {named} (to leave them out, add {lines} to .dockerignore)"
