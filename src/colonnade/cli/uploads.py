@@ -48,7 +48,8 @@ def export_uploads(
     session = open_session(file, environment)
     chosen = app_with_uploads(session.site, app)
     try:
-        folder.mkdir(parents=True, exist_ok=True)
+        # Visitors' files may be private, as a dump is.
+        folder.mkdir(mode=0o700, parents=True, exist_ok=True)
     except OSError as error:
         raise UserError(str(folder), f"cannot be created: {error.strerror}", exit_code=Exit.USAGE) from error
     started = perf_counter()

@@ -12,6 +12,7 @@ from colonnade.model.app import App
 from colonnade.model.site import Role, Site
 from colonnade.model.site_version import require_same_version
 from colonnade.observe.site_identity import read_identities, server_versions
+from colonnade.operations.caches import EMPTIED
 from colonnade.operations.database_servers import find_primary
 from colonnade.operations.dumps.dump_mask import Mask
 from colonnade.operations.dumps.dumps import export_database, plan_database_import, run_import
@@ -38,6 +39,7 @@ async def copy_data(source: Session, target: Session, app: App, mask: Path | Non
         servers = ", ".join(f"{server.name} ({server.address})" for server in target.site.with_role(Role.DB))
         data = f"the data of {source.site.name}, {f'masked by {mask}' if mask else 'not masked'}"
         target.log(f"The database of {app.name} on {servers} is replaced by {data}.")
+        target.log(EMPTIED)
         await target.operator.ask(f"Overwrite {target.site.name} ({target.site.domain})?")
     with TemporaryDirectory(prefix="colonnade-") as folder:
         dump = Path(folder, "dump")
