@@ -20,16 +20,13 @@ EXCEPTIONS = {
     "operations/opening/last_apply.py": "refuses to undo the apply of a newer version",
     "cli/apply.py": "--overwrite allows that",
     "operations/deploy/release_terms.py": "reads the releases in a bucket, which a lost site cannot migrate",
-    "onhost/programs/app/guard_migration.py": "still reports `is_undone`, which nothing reads",
-    "onhost/steps/sum_paths.py": "reads access logs, which outlast an upgrade",
-    "onhost/steps/visitor_results.py": "reads access logs too",
 }
 
 
 def test_only_the_package_upgrade_names_an_older_release():
     files = (path for path in SOURCE.rglob("*") if path.suffix in (".py", ".j2", ".sh", ".sql", ".lua", ".toml"))
     found = {str(path.relative_to(SOURCE)) for path in files if OLD_RELEASE.search(path.read_text())}
-    assert {name for name in found if not name.startswith("upgrade/")} - EXCEPTIONS.keys() == set()
+    assert {name for name in found if not name.startswith("upgrade/")} == EXCEPTIONS.keys()
 
 
 @pytest.mark.parametrize(
