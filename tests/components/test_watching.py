@@ -27,7 +27,7 @@ RECEIVERS = "/etc/prometheus/alertmanager.yml"
 RUNBOOKS = ROOT / "docs/runbooks"
 CASES = ROOT / "tests/rules"
 # Of all components, what a rule may use that no exporter's page has: recorded by other rules, or Prometheus' own.
-MAIL = SmtpTable(host="mail.example.com:587", sender="alerts@example.com")
+MAIL = SmtpTable(host="mail.example.com:2525", sender="alerts@example.com")
 
 each_example = pytest.mark.parametrize("name", NAMES)
 
@@ -178,10 +178,10 @@ def test_receivers_get_what_they_ask_for_and_the_firewall_lets_it_out() -> None:
     assert not receivers["reports"]["webhook_configs"][0]["send_resolved"]
     assert receivers["watchdog"]["webhook_configs"][0]["url"] == options.watchdog
     rules = files["/etc/nftables.conf"]
-    assert "tcp dport 587 accept" in rules
+    assert "tcp dport 2525 accept" in rules
     assert "tcp dport 8088 accept" in rules
     others = file_of(design, "web1", "/etc/nftables.conf")
-    assert "dport 587" not in others
+    assert "dport 2525" not in others
 
 
 def test_without_receivers_nobody_is_told_and_nothing_fails() -> None:

@@ -169,7 +169,7 @@ def make_site(servers: int, folder: Path, patch) -> Site:
     code = folder / "shop"
     code.mkdir()
     app = replace(example("trio").apps[0], path=code, asgi=None, command="python main.py", static=None, migrate=None)
-    app = replace(app, workers=2, canary=1, env=(("COLOR", "red"),), processes=PROCESSES, jobs=(TICK,))
+    app = replace(app, workers=2, canary=1, watch=0, env=(("COLOR", "red"),), processes=PROCESSES, jobs=(TICK,))
     made = world(layout_of(servers, app).with_role(Role.APP), folder / "servers", patch)
     for server in layout_of(servers, app).with_role(Role.ETCD)[servers:]:
         made.add_voter(server)

@@ -60,7 +60,7 @@ def read_vault(loaded: Loaded, now: datetime) -> Vault:
 def store_vault(loaded: Loaded, vault: Vault) -> None:
     """Saves what `read_vault` has generated, before servers get it. Raises UserError if the file has other secrets."""
     if not loaded.secrets_path.exists():
-        _make(loaded, Root(site_key=vault.site_key, ca_key=vault.ca_key, ca_cert=vault.ca_cert))
+        _make(loaded, _first_root(vault.site_key, vault.ca_key, vault.ca_cert))
     contents, passphrase = open_contents(loaded), vault.value(PASSPHRASE)
     if contents.root.site_key != vault.site_key or contents.values.get(PASSPHRASE, passphrase) != passphrase:
         problem = "another command has changed the file meanwhile; no server was changed"
@@ -236,7 +236,12 @@ def _new_root(loaded: Loaded, now: datetime) -> Root:
     from colonnade.spec.secrets.generate import create_ca, create_site_key
 
     ca_key, ca_cert = create_ca(loaded.site.name, now)
-    return Root(site_key=create_site_key(), ca_key=ca_key, ca_cert=ca_cert, secret_key_length=64)
+    return _first_root(create_site_key(), ca_key, ca_cert)
+
+
+def _first_root(site_key: bytes, ca_key: str, ca_cert: str) -> Root:
+    """Returns the root with which a new secrets file begins."""
+    return Root(site_key=site_key, ca_key=ca_key, ca_cert=ca_cert, secret_key_length=64)
 
 
 def _make(loaded: Loaded, root: Root) -> None:
