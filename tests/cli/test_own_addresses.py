@@ -2,6 +2,7 @@
 
 import socket
 import sys
+from contextlib import nullcontext
 
 import asyncssh
 import pytest
@@ -11,11 +12,12 @@ from colonnade.cli.common import session
 from colonnade.cli.common.given_options import remember
 from colonnade.errors import Exit, UserError
 from colonnade.model.networks import is_example_address
+from colonnade.observe import site_identity
 from colonnade.operations import scale
 from colonnade.operations.commands import connects
 from colonnade.operations.operator import Operator
 from colonnade.operations.own_addresses import require_own_addresses
-from colonnade.remote import first_login
+from colonnade.remote import connection, first_login
 from colonnade.spec import load, starter
 from colonnade.spec.lab_network import lab_network
 from colonnade.spec.scaling import parse_order, parse_target
@@ -76,6 +78,28 @@ def colonnade(spec, monkeypatch):
 
     yield run
     remember([])
+
+
+def test_each_way_to_the_servers_compares_the_version(colonnade, spec, capfd, monkeypatch):
+    """Some commands open no fleet. Here each login succeeds, and leads to a site of another version."""
+
+    async def log_in(server, access, way):
+        return nullcontext()
+
+    async def read_identities(fleet, seconds):
+        return {name: {"versions": ("0.0.1", "0.0.1"), "partner": ""} for name in fleet.remotes}
+
+    async def lines(remote, command, stdin):
+        yield [b'{"__CURSOR": "c", "__REALTIME_TIMESTAMP": "1", "MESSAGE": "hello"}']
+
+    spec.write_text(SPEC.replace("203.0.113.2", "10.0.0.2"))
+    monkeypatch.setattr(connection.Remote, "lines", lines)
+    monkeypatch.setattr(connection, "log_in", log_in)
+    monkeypatch.setattr(site_identity, "read_identities", read_identities)
+    monkeypatch.setattr(main, "event_text", lambda words: None)
+    for line in ("status", "logs", "logs --follow", "top", "dashboard", "psql", "db tunnel", "recover"):
+        assert colonnade(line) == Exit.FAILED, line
+        assert "the site runs colonnade 0.0.1" in (printed := capfd.readouterr()).err and not printed.out, line
 
 
 @pytest.mark.parametrize(

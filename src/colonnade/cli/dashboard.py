@@ -27,6 +27,7 @@ from colonnade.observe.dashboard.routes import application
 from colonnade.observe.dashboard.server import open_socket, server
 from colonnade.observe.dashboard.sources.ssh import SshSource, ssh_source
 from colonnade.operations.top import follow_top
+from colonnade.remote.fleet import check_site_once
 from colonnade.spec import atomic_files as files
 
 LOCALHOST = "127.0.0.1"
@@ -51,6 +52,7 @@ def dashboard(
 
 async def _serve(session: Session, port: int, browser: bool) -> None:
     """Serves the dashboard on localhost behind a secret URL, and may open it in a browser."""
+    await check_site_once(session.site.servers, session.site.access)
     token = secrets.token_urlsafe(24)
     with open_socket(LOCALHOST, port) as opened:
         at = f"{LOCALHOST}:{opened.getsockname()[1]}"

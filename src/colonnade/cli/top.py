@@ -26,6 +26,7 @@ from colonnade.model.site import Site
 from colonnade.observe.heartbeat import LiveServer, live_servers
 from colonnade.observe.top import LIVE_SECONDS, Top
 from colonnade.operations.top import follow_top, look_back
+from colonnade.remote.fleet import check_site_once
 
 REFRESH_SECONDS = 5
 # The terminal cuts long lines itself: it knows how wide each character is.
@@ -75,6 +76,7 @@ async def _live(layout: Layout) -> None:
         _redraw(layout.site, await look_back(layout, time.time() - LIVE_SECONDS))
         await asyncio.sleep(REFRESH_SECONDS)
     servers = [LiveServer(server, (), ()) for server in layout.site.servers]
+    await check_site_once(layout.site.servers, layout.site.access)
     async with live_servers(servers, layout.site.access):
         async for snapshot in follow_top(layout, servers, REFRESH_SECONDS):
             _redraw(layout.site, snapshot)

@@ -20,9 +20,11 @@ from colonnade.onhost.lib.entry_filter import LogFilter
 from colonnade.onhost.lib.log_lines import Line, parsed
 from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.search_journal import search_journal
+from colonnade.remote import first_login
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.remote.clock import Moment, server_time
 from colonnade.remote.connection import KeyRemote, Remote, connect
+from colonnade.remote.fleet import Fleet
 
 # A line needs milliseconds from a daemon to here; servers whose clocks agree by chrony are in order within this.
 PATIENCE = 0.5
@@ -135,12 +137,18 @@ async def past_lines(
             if is_late and connected:
                 names = ", ".join(server.remote.server.name for server in connected)
                 query.log(f"{names}: answered late, so these lines follow those of the other servers")
+            # The site is checked while its logs are read, and before a line is shown.
+            fleet = Fleet({server.remote.server.name: server.remote for server in connected})
+            checked = asyncio.create_task(first_login.run_checks(fleet))
+            stack.push_async_callback(_cancel, [checked])
             logs = ((server, log) for server in connected for log in query.logs(server.remote.server.name))
             sources = [query.read(server, log, follow=False) for server, log in logs]
             for source in sources:
                 stack.push_async_callback(source.aclose)
             async for batch in merge_ending(sources):
+                await checked
                 yield batch
+            await checked
 
 
 async def _late_logins(logins: Collection[asyncio.Task[Connected | None]]) -> set[asyncio.Task[Connected | None]]:

@@ -10,3 +10,8 @@ if TYPE_CHECKING:
 
 checks: list[Callable[[Fleet], Awaitable[None]]] = []
 """They get a command's first fleet that has a connection. Each may raise UserError."""
+
+
+async def run_checks(fleet: Fleet) -> None:
+    while checks and fleet.remotes:
+        await checks.pop()(fleet)

@@ -94,10 +94,16 @@ async def open_fleet(servers: Iterable[Server], access: Access) -> AsyncIterator
             {name: result for name, result in named if isinstance(result, Remote)},
             {name: result for name, result in named if isinstance(result, UserError)},
         )
-        while first_login.checks and fleet.remotes:
-            await first_login.checks.pop()(fleet)
+        await first_login.run_checks(fleet)
         with after_each_question(partial(_reconnect, fleet, login)):
             yield fleet
+
+
+async def check_site_once(servers: Iterable[Server], access: Access) -> None:
+    """Makes the checks of a first login, for a command that then keeps its own connection to each server."""
+    if first_login.checks:
+        async with open_fleet(servers, access):
+            pass
 
 
 async def _reconnect(fleet: Fleet, login: Callable[[Server], Awaitable[Remote | UserError]], log: Log) -> None:
