@@ -96,7 +96,8 @@ def running(root: Path, folder: Path, spec: str, secrets: Mapping[str, str]) -> 
     steps = [dict(change.step) for change in changes if change.step["op"] in ("user", "directory", "files")]
     (folder / "steps").write_bytes(payload(carry_out, steps))
     shutil.copy(Path(__file__).with_name("inside_server.py"), folder)
-    workers = " ".join(f"{app.name}={port(app, n)}" for app in site.apps for n in range(1, app.workers + 1))
+    apps = design.layout.site.apps
+    workers = " ".join(f"{app.name}={port(app, n)}" for app in apps for n in range(1, app.workers + 1))
     script = f"""set -e; {BEFORE.format(address=ADDRESS)}; ip link set lo up; ip addr add {ADDRESS6} dev lo nodad
         {COMMAND} </payloads/steps | grep -v '"ok": *true' >&2 && exit 1
         exec python3 /payloads/inside_server.py {ADDRESS} {workers}"""

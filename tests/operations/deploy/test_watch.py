@@ -8,6 +8,7 @@ import sys
 import time
 from dataclasses import replace
 from functools import wraps
+from importlib import import_module
 
 import pytest
 
@@ -215,6 +216,8 @@ def site(tmp_path, monkeypatch):
             rows.append((f"{server}-{name}", PAY, 1, int(fails)))
         return {"rows": rows, "until": since + 1}
 
+    # It lists the real function, so it must be loaded before that is replaced.
+    import_module("colonnade.onhost.programs.deploy_keys.step_names")
     monkeypatch.setattr(visitor_results, "count_answers", count_answers)
     monkeypatch.setattr(watch_visitors, "LOOK_EVERY", 0)
     site.write(main="1")
