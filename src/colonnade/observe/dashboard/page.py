@@ -25,7 +25,7 @@ FILES = {
     file.name: file.read_text(encoding="utf-8")
     for folder in (files("colonnade.observe.dashboard") / "page", files("colonnade.observe.html"))
     for file in folder.iterdir()
-    if file.is_file() and not file.name.endswith(".py")
+    if file.is_file() and not file.name.endswith((".py", ".pyc"))
 }
 """Templates, styles and shapes by name. They are read at the start: a later `apply` removes a monitor's archive."""
 # In the order in which an incident is worked.
