@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
 import struct
 from dataclasses import replace
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -15,6 +17,7 @@ from colonnade.trial.facts import errors, pages
 from colonnade.trial.facts.pages import Answer, Request
 from colonnade.trial.facts.queues import Queues
 from colonnade.trial.origins import Origins
+from colonnade.trial.visits import Visits
 
 APP = App("web", Path(), wsgi="app:app", uploads=Uploads("media"), secrets=("FERNET_KEY",))
 HOME = Request("GET", "shop.example.com", "/")
@@ -200,3 +203,10 @@ def test_the_name_server_has_ipv4_addresses_alone(kind, records):
     answer = response(query, 0xC6120001)
     assert question(query)[0] == "smtp.example.com"
     assert (answer[:2], answer[7], answer.endswith(bytes([198, 18, 0, 1]))) == (b"ID", records, bool(records))
+
+
+def test_a_front_page_is_not_judged_as_a_health_page():
+    """Without `health` no proxy requests a page, so the front page may use the database."""
+    server = Mock()
+    asyncio.run(Visits(server, server).check_health(replace(APP, has_health_page=False)))
+    assert not server.mock_calls

@@ -109,6 +109,8 @@ class Visits:
 
     async def check_health(self, app: App) -> None:
         """Reports a health page for which a worker talks to the database at each request."""
+        if not app.has_health_page:
+            return
         # The first request may open a pool, and a worker's own thread may talk to the database at any time.
         for _ in range(2):
             before = await self._database_use(app)
