@@ -22,9 +22,9 @@ TIMEOUT = 60
 TICK = 0.1
 LONG_WAIT = 1.5
 THREADS_OF_GRANIAN = 512
-SESSIONS = 'wsgi = "shop:app"\ndatabase.pool = "session"'
-POOLED = 'wsgi = "shop:app"'
-ASGI = 'asgi = "shop:app"'
+SESSIONS = 'wsgi = "shop:app"'
+POOLED = 'wsgi = "shop:app"\ndatabase.pool = "transaction"'
+ASGI = 'asgi = "shop:app"\ndatabase.pool = "transaction"'
 
 
 @dataclass(frozen=True)
@@ -45,7 +45,7 @@ def size_of(gigabytes, keys=SESSIONS, servers=3):
         spec = Path(folder) / "colonnade.toml"
         spec.write_text(
             f'name = "shop"\ndomain = "shop.example.com"\nservers.all = {{ {addresses} }}\n'
-            f'[apps.web]\npath = "."\nlimit_requests = true\n{keys}\n'
+            f'[apps.web]\npath = "."\n{keys}\n'
         )
         site = load(spec).site
     facts = Facts(memory=int(gigabytes * (1 << 30)), cpus=2)
