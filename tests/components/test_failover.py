@@ -333,3 +333,25 @@ def test_the_lease_stays_if_a_key_changes_between_the_decision_and_the_deletion(
     for name in ("db2", "db3"):
         Member(name, etcd, tmp_path, follows="db1").replace_if_lost("db1")
     assert leader(etcd) == "db1" and not etcd.revoked
+
+
+@pytest.mark.parametrize(
+    ("ports", "state", "answers"),
+    [
+        ({5432, 8008}, "unknown", True),
+        ({8008}, "stopping", True),
+        ({8008}, None, True),
+        ({8008}, "unknown", False),
+        (set(), None, False),
+    ],
+)
+def test_a_primary_is_lost_too_if_its_patroni_has_missed_the_crash(ports, state, answers, tmp_path, monkeypatch):
+    def ask_patroni(*_):
+        if not state:
+            raise TimeoutError
+        return {"state": state}
+
+    monkeypatch.setattr(failover, "accepts", lambda addresses, port: port in ports)
+    monkeypatch.setattr(failover, "ask_patroni", ask_patroni)
+    install("db2", tmp_path)
+    assert failover.Cluster(json.loads((tmp_path / "failover.json").read_text())).answers("db1") == answers

@@ -19,11 +19,18 @@ from tests.postgres_paths import DATA
 TLS = "/etc/colonnade/tls/patroni"
 # On the loopback interface a connection comes from the address to which it goes.
 ETCD = "etcd --experimental-peer-skip-client-san-verification"
-# Patroni as its unit starts it, except that it stands still before it takes the leader key while /run/hold exists.
+# Patroni as its unit starts it, except that it stands still before it takes the leader key while /run/hold exists,
+# and before each cycle while /run/stuck exists.
 PATRONI = """#!/usr/bin/python3
 import os, re, runpy, time, patroni.postgresql
 from patroni.ha import Ha
-acquire_lock = Ha.acquire_lock
+acquire_lock, run_cycle = Ha.acquire_lock, Ha.run_cycle
+def stuck(self):
+    while os.path.exists("/run/stuck"):
+        open("/run/postgresql/is-stuck", "w").close()
+        time.sleep(0.05)
+    return run_cycle(self)
+Ha.run_cycle = stuck
 def held(self):
     if os.path.exists("/run/hold"):
         print("held before the leader key", flush=True)

@@ -20,7 +20,8 @@ POSTMASTER = f"$(head -n 1 {DATA}/postmaster.pid)"
 RECOVERY = f"$(pgrep -P {POSTMASTER} -f 'startup')"
 # The postmaster stops first, so that it starts no other child. Unlike kill, pkill accepts a child that has just ended.
 FREEZE = f"kill -STOP {POSTMASTER} && pkill -STOP -P {POSTMASTER}"
-KILL = f"{FREEZE} && pkill -KILL -P {POSTMASTER} && kill -KILL $(cat /run/patroni.pid) {POSTMASTER}"
+KILL_POSTGRESQL = f"{FREEZE} && pkill -KILL -P {POSTMASTER} && kill -KILL {POSTMASTER}"
+KILL = f"{KILL_POSTGRESQL} $(cat /run/patroni.pid)"
 
 
 @pytest.mark.parametrize(("durability", "synchronous"), [("quorum", 2), ("sync", 1)])
@@ -138,13 +139,16 @@ def test_the_guards_end_the_lease_of_a_frozen_and_of_a_lost_primary(root, tmp_pa
         primary.run("kill $(cat /run/canary.pid)")
         running.start(primary)
 
-        # Its member of etcd is lost too. The servers share one network, so the fence is left out.
+        # As on a disk that fails: its member of etcd is lost too, and its Patroni answers, but does nothing.
+        # The servers share one network, so the fence is left out.
         primary, *replicas = running.await_whole()
         for replica in replicas:
             replica.write("/usr/local/bin/nft", "#!/bin/sh\n")
             replica.run(f"{FAILOVER} boot")
             replica.start("failover", FAILOVER)
-        primary.run(f"kill -STOP $(cat /run/etcd.pid) && {KILL}")
+        primary.run("touch /run/stuck")
+        until(lambda: primary.succeeds("test -e /run/postgresql/is-stuck"), "Patroni goes on")
+        primary.run(f"kill -STOP $(cat /run/etcd.pid) && {KILL_POSTGRESQL}")
         running.await_primary(*replicas)
         logs = "\n".join(replica.log("failover") for replica in replicas)
         assert logs.count(f"deleted the lease of {primary.name}, which is fenced by") == 1, logs

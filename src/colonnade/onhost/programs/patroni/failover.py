@@ -214,15 +214,28 @@ class Cluster:
         return next((name for name, address in self.members.items() if host and address == host[1]), None)
 
     def answers(self, *names: str) -> bool:
-        """Returns whether PostgreSQL or Patroni of one of these members accepts a connection."""
+        """Returns whether one of these members has a PostgreSQL that accepts a connection, or a Patroni that works."""
         addresses = [self.members[name] for name in names]
-        return accepts(addresses, POSTGRES_PORT) or accepts(addresses, PATRONI_PORT)
+        if accepts(addresses, POSTGRES_PORT):
+            return True
+        return accepts(addresses, PATRONI_PORT) and not all(map(self.has_missed_crash, names))
+
+    def has_missed_crash(self, name: str) -> bool:
+        """Returns whether a Patroni has lost its PostgreSQL and does nothing about it, as on a disk with I/O errors."""
+        try:
+            # Unlike /patroni, /health does not repeat a query that has failed.
+            return self.ask_member(name, "health").get("state") == "unknown"
+        except FAILURES:
+            return False
 
     def is_replica(self, name: str) -> bool:
+        return self.ask_member(name, "patroni").get("role") == "replica"
+
+    def ask_member(self, name: str, path: str) -> Json:
         """Asks the Patroni of a member. Raises OSError if there is no answer."""
         address = self.members[name]
         host = f"[{address}]" if ":" in address else address
-        return ask_patroni(f"https://{host}:{PATRONI_PORT}/patroni", self.ca, ANSWER).get("role") == "replica"
+        return ask_patroni(f"https://{host}:{PATRONI_PORT}/{path}", self.ca, ANSWER)
 
     def has_etcd(self) -> bool:
         """Returns whether etcd answers a read."""
