@@ -2,7 +2,7 @@
 
 import pytest
 
-from colonnade.onhost.programs.etcd.crashes import blames_data
+from colonnade.onhost.programs.etcd.crashes import blames_data, cannot_follow
 from colonnade.onhost.programs.etcd.join import Cluster, choose_start
 from colonnade.onhost.programs.etcd.membership import Member
 
@@ -64,3 +64,9 @@ WARNING = '{"level":"warn","msg":"ignored file in WAL directory"}\n'
 )
 def test_only_etcds_last_words_are_evidence_of_bad_data(output, verdict):
     assert blames_data(WARNING + output) == verdict
+
+
+def test_a_hang_counts_only_if_the_member_has_heard_a_leader():
+    leader, ready = "raft.node: 1a elected leader 2b at term 4\n", "ready to serve client requests\n"
+    assert cannot_follow(leader)
+    assert not cannot_follow(leader + ready) and not cannot_follow("1a is starting a new election at term 3\n")

@@ -14,7 +14,7 @@ from tests.daemons.servers import Container, containers, designed_site
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
-# What systemd does with the unit, until /run/stop exists.
+# What systemd does with the unit, until /run/stop exists. With /run/timeout, the next end is that of a late start.
 UNIT = f"""#!/bin/sh
 set -a
 # On the loopback interface a connection comes from the address to which it goes.
@@ -28,6 +28,7 @@ until [ -e /run/stop ]; do
     {JOIN} vote & vote=$!
     wait $etcd; [ $? -gt 128 ] && EXIT_CODE=killed || EXIT_CODE=exited
     kill $vote
+    rm /run/timeout 2>/dev/null && SERVICE_RESULT=timeout || SERVICE_RESULT=
     AFTER_STOP
     echo has ended; sleep 1
 done
@@ -58,16 +59,58 @@ def await_voter(member: Container) -> None:
         print(member.log("etcd")[-1500:])
 
 
+def start_all(servers: dict[str, Container]) -> None:
+    for member in servers.values():
+        member.run("sed -i 's|,https://127.0.0.1:2379||; /METRICS/d' /etc/default/etcd")
+        member.run(f"mkdir -p $(dirname {FOUND})")
+        after_stop = re.findall(r"(?m)^ExecStopPost=-?(.*)", member.run(f"cat {DROP_IN}"))
+        member.write("/run/unit", UNIT.replace("AFTER_STOP", "".join(after_stop)))
+    for member in servers.values():
+        start(member)
+
+
+def time_out(member: Container) -> None:
+    until(lambda: "failed to publish local member" in member.log("etcd"), "it does not hang", 60)
+    member.run("touch /run/timeout; kill -HUP $(cat /run/main.pid)")
+
+
+def test_a_member_that_hangs_beside_a_leader_joins_anew(root, tmp_path):
+    """Only a and c have the last entries, and a loses them. So a and b go on with a log that c cannot follow."""
+    with containers(root, designed_site(tmp_path, "abc")) as servers:
+        a, b, c = servers.values()
+        start_all(servers)
+        await_voter(a)
+        stop(a)
+        a.run(f"cp -a {DATA} /root/snapshot")
+        start(a)
+        await_voter(a)
+        # With another election before the loss, the lost entries could have the same term as their successors.
+        (identifier,) = re.findall(r"(\w+), started, a,", ask(a, "member list"))
+        for member in (b, c):
+            ask(member, f"move-leader {identifier}")
+        stop(b)
+        for number in range(5):
+            assert ask(c, f"put lost {number}") == "OK"
+        sleep(1)
+        for member in (c, a):
+            stop(member)
+        a.run(f"rm -r {DATA}; mv /root/snapshot {DATA}")
+
+        # To wait for the others is no fault.
+        start(b)
+        time_out(b)
+        start(a)
+        await_voter(b)
+        start(c)
+        time_out(c)
+        await_voter(c)
+        assert [member.succeeds(f"test -e {DATA}.damaged") for member in (a, b, c)] == [False, False, True]
+
+
 def test_a_member_that_keeps_crashing_joins_anew_while_the_others_have_a_quorum(root, tmp_path):
     with containers(root, designed_site(tmp_path, "abc")) as servers:
         a, b, c = servers.values()
-        for member in servers.values():
-            member.run("sed -i 's|,https://127.0.0.1:2379||; /METRICS/d' /etc/default/etcd")
-            member.run(f"mkdir -p $(dirname {FOUND})")
-            after_stop = re.findall(r"(?m)^ExecStopPost=-?(.*)", member.run(f"cat {DROP_IN}"))
-            member.write("/run/unit", UNIT.replace("AFTER_STOP", "".join(after_stop)))
-        for member in servers.values():
-            start(member)
+        start_all(servers)
         await_voter(c)
         # Signals, as from a drill or from the kernel, say nothing about its data.
         for _ in range(3):

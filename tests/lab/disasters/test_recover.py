@@ -168,7 +168,6 @@ def test_a_member_of_etcd_that_never_starts_holds_up_no_election_and_joins_anew(
     site.lab("start", "c")
     site.await_verdict("degraded", within=300)
     until(lambda: on(site, "c", "systemctl is-active patroni || true").strip() == "active", "Patroni waits", 180)
-    assert on(site, "c", "systemctl is-active etcd || true").strip() == "activating"
-    assert "have c join etcd anew" in run_documented(site, "The members of etcd hold different data")
+    until(lambda: on(site, "c", f"ls -d {ETCD_DATA}.damaged || true").strip() != "", "c keeps its data", 300)
     site.await_verdict()
     assert len(set(etcd_hashes(site))) == 1

@@ -3,7 +3,7 @@
 `join vote` runs after the start: it promotes a learner that has caught up to a voter. etcd accepts one learner at a
 time. So members join one after the other, and the quorum never depends on a member that has not caught up.
 
-`join ended` runs after each end of etcd. A member whose data makes it crash joins anew, if the others
+`join ended` runs after each end of etcd. A member whose data makes it crash or hang joins anew, if the others
 have a quorum.
 """
 
@@ -16,7 +16,7 @@ import time
 from contextlib import suppress
 from typing import Literal, NamedTuple
 
-from colonnade.onhost.lib.files import rename, write_atomically
+from colonnade.onhost.lib.files import remove, rename, write_atomically
 from colonnade.onhost.programs.etcd.crashes import forget_crashes, has_bad_data, note_end
 from colonnade.onhost.programs.etcd.membership import (
     QUORUM_SECONDS,
@@ -93,7 +93,7 @@ def prepare_start(settings: Settings) -> None:
         ask(settings, cluster.url, "cluster/member/remove", ID=cluster.own.id)
         if has_data:
             set_aside(data, "damaged")
-        reason = "keeps crashing with its data" if has_data else "has lost its data"
+        reason = "does not start with its data" if has_data else "has lost its data"
         print(f"{server} {reason}, and joins as a new member", flush=True)
         cluster = find_cluster(settings)
     cluster = add_learner(settings, cluster)
@@ -124,6 +124,8 @@ def become_voter(settings: Settings) -> None:
     """Tries repeatedly to promote this member if it is a learner. Gives up without an error."""
     if not settings["others"]:
         return
+    # It has started, so an earlier hang has had another cause.
+    remove(f"{settings['data']}.hung")
     # The only member after a recovery has no other to ask, and Patroni waits for this unit at boot.
     if (status := read_status(settings, settings["client_url"])) and not status.get("isLearner"):
         return
