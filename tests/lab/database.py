@@ -12,7 +12,7 @@ from tests.lab.machines import on
 from tests.lab.sites import LabSite
 
 PATRONICTL = "patronictl -c /etc/patroni/config.yml"
-PROGRESS = r"copies the database: \d+ of \d+ MB, \d+ (s|min) left"
+PROGRESS = r"copies the database: [\d,]+ MB of [\d,]+ MB, \d+ (s|min) left"
 LOCAL = "SET synchronous_commit = local"
 
 

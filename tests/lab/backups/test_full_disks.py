@@ -86,7 +86,7 @@ def test_a_table_that_has_filled_all_disks_is_emptied_without_a_larger_disk(site
         assert site.status()["verdict"] != "serving"
 
         listed = run_in_lab(site, runbook_command("colonnade db make-room"))
-        assert re.search(r"TABLE\n.* MB +web +events\n", listed)
+        assert re.search(r"TABLE\n.* [MG]B +web +events\n", listed)
         # The app is faster than the operator.
         grow_until_writes_stop(site)
         assert ballast(site) == [1, 1, 1]
