@@ -40,6 +40,7 @@ def spec(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 def require(spec: Path, text: str) -> None:
     """As a command the app needs no server from an index."""
     spec.write_text(SPEC.replace('asgi = "shop:app"', 'command = "./serve"'))
+    (spec.parent / "shop/serve").touch(0o755)
     (spec.parent / "shop/requirements.txt").write_text(text)
 
 

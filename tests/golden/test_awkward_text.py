@@ -26,6 +26,7 @@ from colonnade.model.site import Site
 from colonnade.onhost.steps.apply import carry_out
 from colonnade.remote.agent import COMMAND, payload
 from colonnade.spec import load
+from colonnade.spec.checks.images import OF_BUILD, OF_IMAGE
 from colonnade.spec.tables.lookup import Node, bare_schema, example, forms
 from tests.apply.machine import Machine
 from tests.golden.test_accepted import BEFORE, CONTAINER, root  # noqa: F401
@@ -56,7 +57,7 @@ CONTEXTS = {
     "alerts": f'alerts = {{ email = "ops@example.com", {SMTP} }}',
     "apps.web.asgi": "apps.web.command = false",
     "apps.web.wsgi": "apps.web.command = false",
-    **{f"apps.web.{key}": IMAGE for key in ("target", "build_args", "build_secrets", "entrypoint", "writable")},
+    **{f"apps.web.{key}": IMAGE for key in (*OF_BUILD, *OF_IMAGE)},
     "apps.web.database": 'apps.web.database = { extensions = ["vector"], locale = "en-US" }',
     "apps.web.database.readers": f'apps.web.database.readers.web.ssh_key = "{DEPLOY_KEY}"',
     "apps.web.deploy_keys": f'apps.web.deploy_keys = ["{DEPLOY_KEY}"]',

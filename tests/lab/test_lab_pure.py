@@ -99,7 +99,7 @@ def test_a_project_that_was_moved_keeps_its_lab(left_lab, tmp_path):
 
 
 def test_a_full_disk_is_found_out_before_anything_is_made(tmp_path: Path) -> None:
-    with pytest.raises(UserError, match=r"only .* MB are free"):
+    with pytest.raises(UserError, match=r"only .* [kMGT]B are free"):
         host.require_space(tmp_path / "not/there/yet", 10**18, "the image")
 
 

@@ -28,6 +28,7 @@ from tests.life.played import model_after
 KEYS_LEFT_OUT = {
     "asgi": "excludes wsgi",
     "developers": "the step `developer` adds a line, and removes it",
+    "env_files": "only lets a build pass, and the image has no such file",
     "image": "excludes dockerfile",
     "private": "excludes host, and the load could not reach the app",
     "disk": "only the app of the step place-disk has one",

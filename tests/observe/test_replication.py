@@ -99,7 +99,7 @@ def test_status_gives_the_reason_of_an_election_that_waits():
     reason = "the election waits for a drained server; try: colonnade undrain c"
     readings = all_well(SITE)
     for text, reasons in ((f"{reason}\n", (f"b: election: {reason}",)), ("\n", ())):
-        reading = Reading("patroni", "election", *read_election(Output(0, text)))
+        reading = Reading("patroni", "election", *read_election(Output(0, f"{text}end\n")))
         assert judge(SITE, {**readings, "b": (*readings["b"], reading)}, ()).reasons == reasons
 
 

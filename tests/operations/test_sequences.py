@@ -16,7 +16,7 @@ from colonnade.observe.detached import DetachedCommands
 from colonnade.operations import apply, apply_guards, drain, scale
 from colonnade.operations.backup import backup, making
 from colonnade.operations.backup.listing import Backup
-from colonnade.operations.deploy import rollback
+from colonnade.operations.deploy import connect, rollback
 from colonnade.operations.dumps import dumps as import_export
 from colonnade.operations.patch import patch
 from colonnade.operations.patch.server_updates import ServerUpdates
@@ -182,10 +182,18 @@ def test_backups_are_made_one_after_the_other(steps):
 
 
 def test_a_rollback_has_the_lock(steps):
+    steps.note(connect, "free_connections")
     steps.note(rollback, "return_to", "r1")
     steps.around(rollback, "recorded_run", run := SimpleNamespace())
     assert steps.run("rollback").startswith("web: release r1 is live, ")
-    assert steps.events == ["site_lock", "recorded_run", "return_to", "end recorded_run", "end site_lock"]
+    assert steps.events == [
+        "site_lock",
+        "free_connections",
+        "recorded_run",
+        "return_to",
+        "end recorded_run",
+        "end site_lock",
+    ]
     assert run.subject == "release r1"
 
 

@@ -32,7 +32,7 @@ def process_defaults(old: OldSite) -> Iterator[DefaultChange]:
                 f"a deploy fails unless the process stays up for {process.settle} s",
                 old="0",
                 new=str(process.settle),
-                harm=f"the process keeps exiting on {exits}" if exits else "",
+                harm=f"the process exits again and again on {exits}" if exits else "",
             )
 
 

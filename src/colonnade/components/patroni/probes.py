@@ -47,7 +47,7 @@ KILLED = 137
 END = "end"
 RECENT_FORKS = f"[ ! -d {forks.FOLDER} ] || find {forks.FOLDER} -name summary -mtime -7 -exec cat {{}} +"
 # `heal` writes the file every few seconds, but not while etcd is silent.
-WHY_NO_ELECTION = f"find {ELECTION_FILE} -newermt '-20 seconds' -exec cat {{}} + 2>/dev/null || true"
+WHY_NO_ELECTION = f"find {ELECTION_FILE} -newermt '-20 seconds' -exec cat {{}} + 2>/dev/null; echo; echo {END}"
 
 
 def try_commit(postgres: Postgres) -> str:
@@ -133,9 +133,10 @@ def read_forks(output: Output) -> Result:
 
 def read_election(output: Output) -> Result:
     """Returns the reason for which no primary is elected, as the member has written it down."""
-    if output.code:
+    lines = output.text.splitlines()
+    if lines[-1:] != [END]:
         return Status.UNKNOWN, NO_ANSWER, NO_FACTS
-    reason = output.text.strip()
+    reason = " ".join(lines[:-1]).strip()
     return Status.DEGRADED if reason else Status.OK, reason, NO_FACTS
 
 

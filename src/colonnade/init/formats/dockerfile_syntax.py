@@ -16,7 +16,7 @@ INSTRUCTIONS = {
 }
 WITH_DOCUMENTS = ("ADD", "COPY", "RUN", "ONBUILD")
 HERE_DOCUMENT = re.compile(
-    r"""\\.|'[^']*'|"(?:\\.|[^"\\])*+"|(?<!\S)\d*<<-?\s*(["']?)(?P<end>[A-Za-z_][\w.-]*)\1(?!\S)"""
+    r"""\\.|'[^']*'|"(?>\\.|[^"\\])*+"|(?<!\S)\d*<<-?\s*(["']?)(?P<end>[A-Za-z_][\w.-]*)\1(?!\S)"""
 )
 """Also matches escapes and quoted texts, in which no here-document begins."""
 BACKTICK_ESCAPES = re.compile(r"(?i)(#.*=.*\n)*?# *escape *= *`")
