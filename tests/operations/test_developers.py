@@ -37,6 +37,21 @@ def write_spec(folder: Path, web: str = f'developers.anna = "{ANNA} anna@laptop"
     return folder / "colonnade.toml"
 
 
+@pytest.mark.parametrize(
+    ("name", "safe", "unsafe"),
+    [
+        ("LD_PRELOAD", "libjemalloc.so.2 /usr/lib/x86_64-linux-gnu/libgomp.so.1", "vendor/libx.so"),
+        ("LD_LIBRARY_PATH", "/usr/local/lib:/lib", "/usr/lib:"),
+        ("LD_AUDIT", "", "/usr/../srv/colonnade/web/current/app/x.so"),
+    ],
+)
+def test_a_developers_release_gives_root_no_library(tmp_path, name, safe, unsafe):
+    developer = f'developers.anna = "{ANNA}"\n'
+    load(write_spec(tmp_path, f'{developer}env.{name} = "{safe}"', api=f'env.{name} = "{unsafe}"'))
+    with pytest.raises(UserError, match="run code as root"):
+        load(write_spec(tmp_path, f'{developer}env.{name} = "{unsafe}"'))
+
+
 @pytest.fixture
 def spec(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Has a secrets file of an operator. This computer has an empty home, and no SSH agent."""
