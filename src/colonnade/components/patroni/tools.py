@@ -65,7 +65,8 @@ def _settings_by_program(layout: Layout, server: Server) -> dict[str, Mapping[st
     for_apply: apply_dynamic.Settings = {**cluster, "commit_alone": conf.COMMIT_ALONE.split()}
     members = {member.name: conf.rest_url(member) for member in layout.with_role(Role.DB)}
     for_promotion: before_promotion.Settings = {**cluster, "members": members}
-    for_role_change: on_role_change.Settings = {**cluster, "push_wal": PUSH_WAL}
+    # Without backups no segment waits for the archive, and the program is not installed.
+    for_role_change: on_role_change.Settings = {**cluster, "push_wal": PUSH_WAL if conf.archiving(layout) else ""}
     for_forget: forget.Settings = {**cluster, "slots_ttl": conf.SLOTS_TTL}
     for_stamps: stamps.Settings = {**cluster, "has_replicas": len(members) > 1}
     return {
