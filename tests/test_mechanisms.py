@@ -243,16 +243,76 @@ def files_with(pattern: str, paths: Iterable[Path]) -> set[str]:
     return {str(path.relative_to(SOURCE)) for path in paths if re.search(pattern, path.read_text())}
 
 
+OWN_UNITS = {
+    "onhost/lib/transient_units.py": "the one builder",
+    "components/app/jobs.py": "a unit file's line, which names the program by its path",
+    "lab/cgroups.py": "a scope on this computer",
+    "operations/patch/reboots.py": "its timer must be exact to a tenth of a second",
+}
+
+
 def test_one_module_starts_transient_units_and_timers():
     """A reload of systemd begins a timer anew that has only --on-active. The reboot's timer lasts a second."""
-    assert files_with(r'"systemd-run\b', SOURCE.glob("onhost/**/*.py")) == {"onhost/lib/transient_units.py"}
+    assert files_with(r'systemd-run("| --quiet)', SOURCE.rglob("*.py")) == set(OWN_UNITS)
     sources = (path for path in SOURCE.rglob("*") if path.suffix in (".py", ".sh", ".j2"))
     assert files_with("--on-active=", sources) == {"onhost/lib/transient_units.py", "operations/patch/reboots.py"}
 
 
 def test_one_module_writes_the_command_line_of_psql():
-    """Without -X, a server's psqlrc changes what psql prints. Patroni's programs have their own command lines."""
-    programs = (path for path in SOURCE.glob("onhost/**/*.py") if path.parent.name != "patroni")
-    assert files_with(r'["/]psql", "', programs) == set()
+    """Without -X, a server's psqlrc changes what psql prints."""
+    assert files_with(r'"-[a-zA-Z]*(X[a-zA-Z]*A|A[a-zA-Z]*X)|["/]psql", "-', SOURCE.glob("onhost/**/*.py")) == {
+        "onhost/lib/postgres.py"
+    }
     scripts = (path for path in SOURCE.rglob("*") if path.suffix in (".sh", ".j2"))
     assert files_with(r"(?m)^[^#\n]*\bpsql -(?!\w*X)", scripts) == set()
+
+
+def test_one_module_uses_psycopg2():
+    assert files_with(r"(import|from) psycopg2", SOURCE.glob("onhost/**/*.py")) == {"onhost/lib/postgres_client.py"}
+
+
+OWN_OUTPUTS = {
+    "lib/commands.py": "the one module",
+    "lib/repository.py": "bytes",
+    "lib/valkey.py": "an answer's last line may be an empty value",
+    "lib/void_backups.py": "bytes",
+    "programs/app/end_workers.py": "`ss` alone",
+    "programs/etcd/crashes.py": "reads the errors of a command that has not ended in time",
+    "programs/keepalived/mover.py": "reads the output or the errors",
+    "programs/patroni/copy_anew.py": "reads the errors of a command that has succeeded",
+    "programs/public_certificates/account.py": "bytes",
+    "programs/public_certificates/order.py": "reads only the errors",
+    "programs/public_certificates/renew.py": "bytes",
+    "programs/valkey/find_primary.py": "bytes",
+}
+
+
+def onhost_files_with(pattern: str) -> set[str]:
+    return {name.removeprefix("onhost/") for name in files_with(pattern, SOURCE.glob("onhost/**/*.py"))}
+
+
+def test_one_module_reads_the_output_of_commands():
+    """A command whose output nobody reads is one call of `subprocess`."""
+    assert onhost_files_with(r"subprocess\.(check_output|run\(\s*.*(capture_output|PIPE))") == set(OWN_OUTPUTS)
+
+
+OWN_DEADLINES = {
+    "lib/polling.py": "the one wait",
+    "lib/bucket.py": "its pauses grow",
+    "programs/app/end_workers.py": "several waits share one deadline",
+    "programs/app/guard_migration.py": "a coroutine",
+    "programs/app/watch_workers.py": "measures the traffic during each pause",
+    "programs/patroni/copy_anew.py": "progress moves the deadline",
+    "programs/patroni/failover.py": "no round may begin after a deadline of the protocol",
+    "programs/patroni/on_role_change.py": "pauses before each round",
+    "programs/pgbackrest/replay.py": "progress moves the deadline",
+    "programs/pgbouncer/reconnect.py": "acts at the deadline, within the round's lock",
+    "programs/public_certificates/renew.py": "without a turn to wait for, it has no round",
+    "steps/cache_hand_over.py": "its deadline begins before a fixed pause",
+    "steps/units.py": "progress moves the deadline",
+}
+
+
+def test_servers_wait_with_poll():
+    compares = r"(?m)^ *((while|if|elif) .*[<>]=? deadline|while .*monotonic\(\) <)"
+    assert onhost_files_with(compares) == set(OWN_DEADLINES)

@@ -160,8 +160,8 @@ def test_the_count_is_repeated_for_a_limited_time(seconds, verdict, monkeypatch)
         return result
 
     monkeypatch.setattr(before_promotion, "count_votes", count_votes)
-    monkeypatch.setattr(before_promotion.time, "monotonic", lambda: sum(clock))
-    monkeypatch.setattr(before_promotion.time, "sleep", lambda _: clock.append(seconds))
+    monkeypatch.setattr("time.monotonic", lambda: sum(clock))
+    monkeypatch.setattr("time.sleep", lambda _: clock.append(seconds))
     assert before_promotion.reason_to_refuse(Answers({}, {}), {}) == verdict
 
 

@@ -7,15 +7,15 @@ import signal
 import subprocess
 import sys
 import time
-from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 
-from colonnade.onhost.programs.app import job_runs, measure_jobs, run_job
+from colonnade.onhost.lib.postgres_client import NoAnswer
+from colonnade.onhost.programs.app import measure_jobs, run_job
 from colonnade.onhost.programs.app.job_runs import SILENCE
 from colonnade.onhost.programs.app.run_job import HEARTBEAT, TERM, claim_run, end_of_term, send_heartbeats
-from tests.components.test_lease import CLIENT, DatabaseError
+from tests.components.test_lease import CLIENT
 from tests.components.test_stopping import FINISHED
 from tests.components.test_stopping import running as running_unit
 from tests.operations.dumps.conftest import databases as databases
@@ -144,7 +144,7 @@ class Runs:
     def run_transaction(self, *statements, **values):
         print(json.dumps([statements, values]), file=self.client.stdin, flush=True)
         if isinstance(rows := json.loads(self.client.stdout.readline()), str):
-            raise DatabaseError(rows)
+            raise NoAnswer(rows)
         after, self.after_commit = self.after_commit, lambda: None
         after()
         return rows
@@ -164,14 +164,13 @@ class Runs:
 @pytest.fixture(params=["new", "of 0.4.0"])
 def runs(request, databases, monkeypatch):
     postgres, pipe = databases.primary, subprocess.PIPE
-    code = shlex.quote(Path(job_runs.__file__).read_text() + CLIENT)
+    code = shlex.quote(CLIENT)
     words = postgres.words(f"COLONNADE_RUNS_URL='user={APP.name} dbname={APP.name}' python3 -c {code}")
     with subprocess.Popen(words, stdin=pipe, stdout=pipe, text=True) as client:
         table = Runs(postgres, client)
         if request.param != "new":
             table.run_transaction(TABLE)
         monkeypatch.setenv("COLONNADE_SERVER", "a")
-        monkeypatch.setitem(sys.modules, "psycopg2", SimpleNamespace(Error=DatabaseError))
         monkeypatch.setattr(run_job, "run_transaction", table.run_transaction)
         monkeypatch.setattr(run_job, "now", lambda: table.second)
         monkeypatch.setattr(run_job, "DATABASE_TIMEOUT", 0)

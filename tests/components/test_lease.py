@@ -1,5 +1,6 @@
 """When a supervisor takes a lease, and what ends a supervisor that does not renew it."""
 
+import inspect
 import json
 import shlex
 import signal
@@ -7,12 +8,13 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
-from pathlib import Path
 from queue import Queue
 from types import SimpleNamespace
 
 import pytest
 
+from colonnade.onhost.lib import postgres_client
+from colonnade.onhost.lib.postgres_client import NoAnswer
 from colonnade.onhost.programs.app import job_runs
 from colonnade.onhost.programs.app import run_with_lease as program
 from colonnade.onhost.programs.app.run_with_lease import (
@@ -32,12 +34,15 @@ from tests.operations.dumps.conftest import root as root
 from tests.operations.dumps.conftest import running as running
 from tests.operations.dumps.postgres_on_loopback import APP, wait_until
 
-CLIENT = """
-import json, psycopg2
+CLIENT = f"""
+{inspect.getsource(postgres_client)}
+import json, os, sys
+from contextlib import closing
+{inspect.getsource(job_runs.run_transaction)}
 for statements, values in map(json.loads, sys.stdin):
     try:
         answer = run_transaction(*statements, **values)
-    except psycopg2.Error as error:
+    except NoAnswer as error:
         answer = str(error)
     print(json.dumps(answer), flush=True)
 """
@@ -48,10 +53,6 @@ from colonnade.onhost.programs.app.run_with_lease import KillTimer, now
 KillTimer().set(now() + 0.2)
 os.kill(os.getpid(), signal.SIGSTOP)
 """
-
-
-class DatabaseError(Exception):
-    """Stands for psycopg2's errors, since psycopg2 is only in the container."""
 
 
 class Site:
@@ -70,7 +71,7 @@ class Site:
         print(json.dumps([statements, values]), file=client.stdin, flush=True)
         rows = json.loads(client.stdout.readline())
         if isinstance(rows, str):
-            raise DatabaseError(rows)
+            raise NoAnswer(rows)
         return rows
 
     def sleep(self, seconds):
@@ -88,14 +89,13 @@ class Site:
 def site(databases, monkeypatch):
     """The server `b` holds the lease."""
     postgres, pipe = databases.primary, subprocess.PIPE
-    code = shlex.quote(Path(job_runs.__file__).read_text() + CLIENT)
+    code = shlex.quote(CLIENT)
     words = postgres.words(f"COLONNADE_RUNS_URL='user={APP.name} dbname={APP.name}' python3 -c {code}")
     with ExitStack() as stack:
         clients = {
             name: stack.enter_context(subprocess.Popen(words, stdin=pipe, stdout=pipe, text=True)) for name in "ab"
         }
         site = Site(postgres, clients)
-        monkeypatch.setitem(sys.modules, "psycopg2", SimpleNamespace(Error=DatabaseError))
         monkeypatch.setattr(program, "run_transaction", site.run_transaction)
         monkeypatch.setattr(program, "now", lambda: site.second)
         monkeypatch.setattr(program, "time", SimpleNamespace(sleep=site.sleep))
@@ -211,13 +211,13 @@ def test_a_renewal_that_is_not_answered_is_logged_before_the_kill(monkeypatch):
     lease, lines = Lease("bot", "a"), Queue()
 
     def hanging_query(statement):
-        raise DatabaseError(lines.get(timeout=30))
+        raise NoAnswer(lines.get(timeout=30))
 
     monkeypatch.setattr(program, "LATE", 0)
     monkeypatch.setattr(program, "time", SimpleNamespace(sleep=lambda seconds: None))
     monkeypatch.setattr(program, "print", lambda line, flush: lines.put(line), raising=False)
     monkeypatch.setattr(lease, "query", hanging_query)
-    with pytest.raises(DatabaseError, match="bot: the database has not renewed its lease"):
+    with pytest.raises(NoAnswer, match="bot: the database has not renewed its lease"):
         lease.keep(None)
 
 

@@ -6,6 +6,7 @@ import shlex
 
 from colonnade.components.app.sandbox import root
 from colonnade.model.app import App
+from colonnade.onhost.lib.transient_units import unit_command
 from colonnade.onhost.lib.unit_names import ending_unit, instance_name
 
 PROGRAM = "/etc/colonnade/apps/end-workers"
@@ -34,5 +35,5 @@ def close_connections(app: App) -> str:
     """
     unit = ending_unit(app.name, None)
     names = (instance_name(worker, generation) for generation in (0, 1) for worker in range(1, app.workers + 1))
-    start = ("systemd-run", "--quiet", "--collect", f"--unit={unit}", *end_command(app, "restart"), *names)
+    start = unit_command(f"--unit={unit}", *end_command(app, "restart"), *names)
     return f"systemctl is-active --quiet {unit} || {shlex.join(start)}"

@@ -10,10 +10,11 @@ from colonnade.model.layout import Layout
 from colonnade.model.scripts import shell_script
 from colonnade.model.site import Server
 from colonnade.model.step_programs import step_command
+from colonnade.onhost.lib.transient_units import unit_prefix
 from colonnade.onhost.steps.fault_actions import fill_disks, jump_clock, restore_clock
 
 FILL = "colonnade-drill-fill.service"
-RUN_FILLER = f"systemd-run --quiet --collect --unit={FILL} --description='takes all free disk space'"
+RUN_FILLER = unit_prefix(FILL, "--description=takes all free disk space")
 OWN_DISK = shell_script("components/base", "has-own-disk")
 MAY_SET_CLOCK = shell_script("components/base", "may-set-clock")
 

@@ -12,6 +12,7 @@ from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role, Server
+from colonnade.onhost.lib.transient_units import unit_prefix
 
 UNIT = "patroni.service"
 CHILDREN = "$(cat /proc/$p/task/$p/children)"
@@ -76,7 +77,7 @@ def stalled_disk(server: Server, data: str) -> Fault:
         "stall-disk",
         server.name,
         "the disk of its data stalls writes for up to three seconds at a time",
-        inject=f"systemd-run --quiet --collect --unit={STALLER} /bin/bash -c '{STALLS}' {mount}",
+        inject=f"{unit_prefix(STALLER)} /bin/bash -c '{STALLS}' {mount}",
         undo=f"systemctl stop {STALLER} 2>/dev/null; fsfreeze -u {mount} 2>/dev/null || true",
         needs=has_own_disk,
     )
@@ -102,7 +103,7 @@ def removed_wal(server: Server) -> Fault:
     inject = psql(*(f"ALTER SYSTEM SET {name} = {value}" for name, value in limits.items()), reload)
     # The other replica keeps up, and the archive has each segment before the next checkpoint.
     switch = psql("SELECT pg_switch_wal(), pg_sleep(3)", "CHECKPOINT")
-    loop = f"systemd-run --quiet --collect --unit={REMOVER} /bin/sh -c {shlex.quote(f'while :; do {switch}; done')}"
+    loop = f"{unit_prefix(REMOVER)} /bin/sh -c {shlex.quote(f'while :; do {switch}; done')}"
     undo = f"systemctl stop {REMOVER} 2>/dev/null; {psql(*(f'ALTER SYSTEM RESET {name}' for name in limits), reload)}"
     return Fault(
         "patroni", "remove-wal", server.name, "it removes WAL that a replica lacks", f"{inject} && {loop}", undo

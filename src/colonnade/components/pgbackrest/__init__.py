@@ -36,6 +36,7 @@ from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Listener, Offer, OutboundPort
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
 from colonnade.model.site import Role, Server, Site, apps_with_uploads
+from colonnade.onhost.lib.transient_units import unit_prefix
 from colonnade.onhost.lib.wal import segment_at
 from colonnade.onhost.programs.pgbackrest.fetch_wal import FAILED
 from colonnade.onhost.programs.pgbackrest.push_wal import joined_path
@@ -112,7 +113,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         yield from keeper_programs(layout, server, ROOT)
         yield from _timer("watch")
         # A storage that does not answer stops no apply: `status` says that there is no backup. A long one goes on.
-        first = f"timeout 300 systemd-run --quiet --wait --collect --unit=colonnade-first-backup {ROOT}/backup first"
+        first = f"timeout 300 {unit_prefix('colonnade-first-backup', '--wait')} {ROOT}/backup first"
         yield Task(
             "first backup",
             f"{first}; systemctl start colonnade-backup-watch || true",

@@ -5,6 +5,7 @@ from __future__ import annotations
 from colonnade.model.fault import Fault
 from colonnade.model.postgres import Postgres
 from colonnade.model.site import Server
+from colonnade.onhost.lib.transient_units import unit_prefix
 
 DELAYER = "colonnade-drill-delay-replay"
 # Each pause is longer than the one before: at first reads can wait for it, then the replica has to leave the rotation.
@@ -29,7 +30,7 @@ def delayed_replay(postgres: Postgres, server: Server) -> Fault:
         "delay-replay",
         server.name,
         "it replays WAL later and later, from 50 ms on",
-        inject=f"systemd-run --quiet --collect --unit={DELAYER} /bin/bash -c '{PAUSES}' {replay}",
+        inject=f"{unit_prefix(DELAYER)} /bin/bash -c '{PAUSES}' {replay}",
         undo=f"systemctl stop {DELAYER} 2>/dev/null; kill -CONT {replay} 2>/dev/null || true",
         needs=f'[ -n "{replay}" ] || {{ echo it is no replica; false; }}',
     )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from colonnade.model.fault import Fault
+from colonnade.onhost.lib.transient_units import unit_prefix
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,7 +104,7 @@ def slowed(daemon: Daemon) -> Fault:
     stop, resume = signal("STOP", "all", daemon.unit), signal("CONT", "all", daemon.unit)
     # systemd makes one $ of two.
     pulses = f"while :; do {stop}; sleep 0.$$((RANDOM % 600 + 200)); {resume}; sleep 0.05; done"
-    inject = f"systemd-run --quiet --collect --unit={runner} /bin/bash -c '{pulses}'"
+    inject = f"{unit_prefix(runner)} /bin/bash -c '{pulses}'"
     undo = f"systemctl stop {runner} 2>/dev/null; {daemon.resume}"
     text = f"{daemon.unit} is frozen 90% of the time"
     return _fault(daemon, "slow", text, inject, undo, safe=True)

@@ -1,8 +1,13 @@
-"""Runs commands."""
+"""Runs commands.
+
+A step's streams belong to the operator, so `run`, `require`, `output_of` and `shell` keep the command away from them.
+A program's streams are the journal or its caller's, so `call`, `output` and `succeeds` let errors pass.
+"""
 
 from __future__ import annotations
 
 import subprocess
+import sys
 from typing import Any
 
 from colonnade.onhost.lib.answers import Failed
@@ -38,3 +43,26 @@ def shell(command: str, timeout: float) -> tuple[int, str]:
         partial = expired.stdout or b""
         return 124, partial.decode(errors="replace") if isinstance(partial, bytes) else partial
     return done.returncode, done.stdout
+
+
+def call(*words: str, check: bool = True, **options: Any) -> subprocess.CompletedProcess[str]:
+    """Runs a command on this program's streams. With `check`, its failure ends the program with the same status."""
+    done = subprocess.run(words, errors="surrogateescape", **options)
+    if check and done.returncode:
+        sys.exit(shell_status(done.returncode))
+    return done
+
+
+def output(*words: str, **options: Any) -> str:
+    """Like `call`, and returns the output without its last line feeds."""
+    return call(*words, stdout=subprocess.PIPE, **options).stdout.rstrip("\n")
+
+
+def succeeds(*words: str, **options: Any) -> bool:
+    """Runs a command and returns whether it succeeded."""
+    return call(*words, check=False, **options).returncode == 0
+
+
+def shell_status(returncode: int) -> int:
+    """Returns a command's exit status as a shell has it: 128 and the number of a signal that has ended the command."""
+    return returncode if returncode >= 0 else 128 - returncode

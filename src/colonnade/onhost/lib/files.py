@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import errno
 import fcntl
 import os
-import time
 from contextlib import suppress
 from typing import IO
+
+from colonnade.onhost.lib.polling import poll
 
 LOCK = "/run/colonnade.act.lock"
 NEW = ".colonnade-new"
@@ -69,12 +71,8 @@ def exclusive(path: str, wait: float) -> IO[str]:
     file = open(path, "a+")  # noqa: SIM115 - the caller holds it
     # Who may read a file may lock it too, and keep every operator out.
     os.fchmod(file.fileno(), 0o600)
-    deadline = time.monotonic() + wait
-    while True:
-        try:
+    for _ in poll(wait, 0.1):
+        with suppress(BlockingIOError):
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
             return file
-        except BlockingIOError:
-            if time.monotonic() > deadline:
-                raise
-            time.sleep(0.1)
+    raise BlockingIOError(errno.EAGAIN, os.strerror(errno.EAGAIN))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import shlex
 import time
 
 from colonnade.onhost.lib.answers import Failed
@@ -17,6 +18,11 @@ def unit_command(*words: str, collect: bool = True) -> list[str]:
     Without `collect`, a unit that has failed stays loaded, so that its result can be read.
     """
     return ["systemd-run", "--quiet", *(["--collect"] if collect else []), *words]
+
+
+def unit_prefix(unit: str, *options: str) -> str:
+    """Returns the beginning of a shell command that runs its remaining words in this unit."""
+    return shlex.join(unit_command(*options, f"--unit={unit}"))
 
 
 def timer_command(unit: str, seconds: float, *words: str) -> list[str]:

@@ -14,6 +14,7 @@ from collections.abc import Iterator, Sequence
 from typing import IO, NamedTuple, cast
 
 from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.transient_units import unit_command
 
 # The start of more processes costs as much as to compile about so many modules.
@@ -91,12 +92,7 @@ def compile_modules(part: str, final: str, interpreter: Interpreter | None) -> N
         for path, name in lacking:
             py_compile.compile(path, dfile=name, quiet=2)
     else:
-        subprocess.run(
-            [sys.executable, "-m", "compileall", "-q", "-j", "0", "-s", part, "-p", final, part],
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.DEVNULL,
-            stderr=subprocess.DEVNULL,
-        )
+        run([sys.executable, "-m", "compileall", "-q", "-j", "0", "-s", part, "-p", final, part], errors="replace")
 
 
 def modules(folder: str) -> Iterator[str]:

@@ -15,6 +15,7 @@ from typing import Literal, TypedDict
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.polling import wait_until
 from colonnade.onhost.lib.transient_units import unit_command
 from colonnade.onhost.lib.unit_names import detached_unit
 from colonnade.onhost.steps.app_units import ask_to_stop, at_work
@@ -87,10 +88,8 @@ def start_detached(name: str, start: Start, command: Sequence[str], properties: 
     if done.returncode and not os.path.exists(f"{folder}/end"):
         shutil.rmtree(folder)
         raise Failed("the command could not be started", done.stdout)
-    deadline = time.monotonic() + WATCHED_FOR
-    while (is_running := bool(at_work([f"{name}.service"]))) and time.monotonic() < deadline:
-        time.sleep(PAUSE)
-    return _described(name, is_running)
+    has_ended = wait_until(lambda: not at_work([f"{name}.service"]), WATCHED_FOR, PAUSE)
+    return _described(name, not has_ended)
 
 
 def list_detached() -> list[Detached]:

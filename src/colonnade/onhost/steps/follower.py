@@ -7,6 +7,7 @@ import subprocess
 from typing import TypedDict
 
 from colonnade.onhost.lib import postgres
+from colonnade.onhost.lib.commands import output
 from colonnade.onhost.lib.standby_paths import FOLLOWER_SOCKETS
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.lib.wal import parse_history, parse_position, timeline_of
@@ -92,7 +93,7 @@ def psql(programs: str, sockets: str, connection: str, *statements: str) -> list
     commands = (f"--command={statement}" for statement in statements)
     words = [*AS_POSTGRES, *postgres.psql(*commands, sockets=sockets, database=connection, program=f"{programs}/psql")]
     try:
-        done = subprocess.run(words, capture_output=True, text=True, timeout=SECONDS, cwd="/")
+        rows = output(*words, check=False, stderr=subprocess.DEVNULL, timeout=SECONDS, cwd="/")
     except subprocess.TimeoutExpired:
         return []
-    return [line.split("|") for line in done.stdout.splitlines()]
+    return [line.split("|") for line in rows.splitlines()]

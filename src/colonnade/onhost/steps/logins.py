@@ -15,6 +15,7 @@ from typing import NamedTuple, TypedDict
 
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import text_or_empty
+from colonnade.onhost.lib.polling import wait_until
 
 SESSION = "sshd-session"
 ACCEPTED = re.compile(r"^Accepted \S+ for (\S+) from (\S+) port \d+ ssh2(?:: \S+ (SHA256:[\w+/]+))?", re.MULTILINE)
@@ -76,9 +77,7 @@ def end_logins(sessions: Iterable[int]) -> None:
     processes = _processes()
     doomed = {number: processes[number] for session in sessions for number in _family(processes, session)}
     _kill({number: process for number, process in doomed.items() if process.name == SESSION})
-    deadline = time.monotonic() + GRACE_SECONDS
-    while _running(doomed) and time.monotonic() < deadline:
-        time.sleep(0.05)
+    wait_until(lambda: not _running(doomed), GRACE_SECONDS, 0.05)
     # With what they have started meanwhile.
     processes = _processes()
     _kill({number: processes[number] for left in _running(doomed) for number in _family(processes, left)})

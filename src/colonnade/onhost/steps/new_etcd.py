@@ -11,12 +11,13 @@ from __future__ import annotations
 
 import os
 import subprocess
-import time
 from collections.abc import Callable
 from glob import glob
 from typing import TypedDict
 
 from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.polling import poll
 
 URL = "https://127.0.0.1:2379"
 SECONDS = 120
@@ -45,7 +46,7 @@ def make_new_cluster(cluster: NewCluster) -> None:
     def takes_write() -> bool:
         # A write is lost while the log is still shorter than what the database has applied.
         command = [cluster["ask"], URL, "--command-timeout=1s", "del", "/colonnade/nothing"]
-        return subprocess.run(command, capture_output=True).returncode == 0
+        return run(command).returncode == 0
 
     def newest_snapshot() -> str:
         return max(glob(f"{new}/member/snap/*.snap"), default="")
@@ -83,8 +84,9 @@ def _start_alone(cluster: NewCluster, folder: str) -> subprocess.Popen[bytes]:
 
 def _await(etcd: subprocess.Popen[bytes], condition: Callable[[], bool], problem: str) -> None:
     """Waits until the condition holds. Raises Failed with `problem` if etcd exits or the time is up."""
-    deadline = time.monotonic() + SECONDS
-    while not condition():
-        if etcd.poll() is not None or time.monotonic() > deadline:
-            raise Failed(problem)
-        time.sleep(0.2)
+    for _ in poll(SECONDS, 0.2):
+        if condition():
+            return
+        if etcd.poll() is not None:
+            break
+    raise Failed(problem)

@@ -7,7 +7,6 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -15,6 +14,7 @@ from pathlib import Path
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import output_of, run
 from colonnade.onhost.lib.files import exclusive, text_or_empty
+from colonnade.onhost.lib.polling import poll
 from colonnade.onhost.lib.postgres import LOWEST_LIMITS, psql
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.steps.kept_data import LOCK, PATIENCE
@@ -76,11 +76,12 @@ def _private_postgres(data: str, programs: str) -> Iterator[str]:
         command = [*AS_POSTGRES, "--pdeathsig=INT", f"{programs}/postgres", "-D", data, *options]
         postmaster = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd="/")
         try:
-            deadline = time.monotonic() + SECONDS
-            while run([*AS_POSTGRES, f"{programs}/pg_isready", "-h", folder]).returncode:
-                if postmaster.poll() is not None or time.monotonic() > deadline:
-                    raise Failed("PostgreSQL does not start without Patroni", text_or_empty(log.name))
-                time.sleep(0.05)
+            for _ in poll(SECONDS, 0.05):
+                is_ready = run([*AS_POSTGRES, f"{programs}/pg_isready", "-h", folder]).returncode == 0
+                if is_ready or postmaster.poll() is not None:
+                    break
+            if not is_ready:
+                raise Failed("PostgreSQL does not start without Patroni", text_or_empty(log.name))
             yield folder
         finally:
             postmaster.send_signal(signal.SIGINT)

@@ -7,13 +7,13 @@ import re
 import subprocess
 import tempfile
 import threading
-import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 
 from colonnade.onhost.lib.answers import Failed, reply
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.polling import poll
 from colonnade.onhost.lib.slices import BACKGROUND
 from colonnade.onhost.lib.transient_units import unit_command
 
@@ -108,12 +108,11 @@ def fetch_lists(
     apt_get: Callable[..., subprocess.CompletedProcess[str]], *options: str
 ) -> subprocess.CompletedProcess[str]:
     """Runs `update`, again while Debian's daily update has the lists locked. apt-get waits only for dpkg's lock."""
-    deadline = time.monotonic() + LOCK_SECONDS
-    while True:
+    for _ in poll(LOCK_SECONDS, 1):
         done = apt_get(*options, "update")
-        if done.returncode == 0 or LOCKED not in done.stdout or time.monotonic() > deadline:
-            return done
-        time.sleep(1)
+        if done.returncode == 0 or LOCKED not in done.stdout:
+            break
+    return done
 
 
 def finish_interrupted() -> None:

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import os
 import re
-import subprocess
 import tempfile
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from typing import TypedDict
 
-from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.commands import output, run
 from colonnade.onhost.lib.database_volume import HOME, current_mounts, missing_mount
 from colonnade.onhost.lib.files import free_bytes, text_or_empty
 from colonnade.onhost.steps.read import listening, release
@@ -82,7 +81,7 @@ def boot() -> str:
 
 def networks() -> dict[str, list[str]]:
     """Returns the addresses of each network interface, with the length of their prefix."""
-    listing = subprocess.run(["ip", "-o", "addr"], stdout=subprocess.PIPE, text=True).stdout.splitlines()
+    listing = output("ip", "-o", "addr", check=False).splitlines()
     addresses: dict[str, list[str]] = {}
     for _, interface, _, address, *_ in map(str.split, listing):
         if interface != "lo":

@@ -6,13 +6,12 @@ import glob
 import json
 import os
 import re
-import subprocess
 import sys
 from collections.abc import Sequence
 from typing import TypedDict
 
 from colonnade.onhost.lib.answers import Document
-from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.commands import output, run
 from colonnade.onhost.lib.files import text_or_empty
 from colonnade.onhost.lib.hashes import describe
 from colonnade.onhost.lib.live_record import RELEASE, Report, report_of
@@ -217,7 +216,7 @@ def release(key: str) -> str:
 
 def interface_of(address: str) -> str:
     """Returns the interface that has the address, or the first interface if the address is behind NAT."""
-    listing = subprocess.run(["ip", "-o", "addr"], stdout=subprocess.PIPE, text=True).stdout.splitlines()
+    listing = output("ip", "-o", "addr", check=False).splitlines()
     rows = [line.split() for line in listing]
     interfaces = [row[1] for row in rows if row[3].split("/")[0] == address]
     others = [row[1] for row in rows if row[1] != "lo"]
@@ -246,7 +245,7 @@ def users() -> list[str]:
 
 def listening() -> dict[str, tuple[str, int]]:
     """Returns the unit or program, and the process, that listens on each port other than on loopback."""
-    lines = subprocess.run(["ss", "-Hltnp"], stdout=subprocess.PIPE, text=True).stdout.splitlines()
+    lines = output("ss", "-Hltnp", check=False).splitlines()
     ports = {}
     for line in lines:
         columns = line.split()

@@ -15,6 +15,7 @@ from typing import TypedDict
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.polling import poll
 from colonnade.onhost.lib.transient_units import unit_command
 from colonnade.onhost.steps.waiting import operator_is_gone
 
@@ -108,12 +109,12 @@ def _attach(process: str, options: Sequence[str], output: int) -> None:
     words = ["strace", *options, f"--output=/proc/self/fd/{output}", f"--attach={process}"]
     nothing = subprocess.DEVNULL
     tracer = subprocess.Popen(words, stdin=nothing, stdout=nothing, stderr=subprocess.PIPE, pass_fds=[output])
-    deadline = time.monotonic() + ATTACH
-    while tracer.poll() is None and time.monotonic() < deadline:
+    for _ in poll(ATTACH, 0.005):
+        if tracer.poll() is not None:
+            break
         with suppress(FileNotFoundError), open(f"/proc/{process}/status") as status:
             if "TracerPid:\t0\n" not in status.read():
                 return
-        time.sleep(0.005)
     tracer.kill()
     if os.path.exists(f"/proc/{process}"):
         raise Failed(f"strace cannot follow the app: {tracer.communicate()[1].decode(errors='replace')}")

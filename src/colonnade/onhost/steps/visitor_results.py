@@ -13,6 +13,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple, TypedDict
 
 from colonnade.onhost.lib.answers import Document, Failed
+from colonnade.onhost.lib.commands import output_of
 from colonnade.onhost.steps.sum_paths import LONGEST, OTHERS, SERVER_ERROR, WEBSOCKET, parse_lines, path_name
 
 READER = ("/etc/colonnade/nginx/read-access-log", "/var/log/colonnade-nginx/access.log")
@@ -117,12 +118,10 @@ def count_by_worker(visits: Iterable[Visit]) -> list[Row]:
 def _read_log(since: float, *options: str) -> list[Document]:
     command = [*READER, f"--since=@{since}", f"--lines={MOST_LINES}", *options]
     try:
-        done = subprocess.run(command, capture_output=True, text=True, stdin=subprocess.DEVNULL)
-    except OSError as error:
+        lines = output_of(*command, timeout=None).splitlines()
+    except (OSError, subprocess.SubprocessError) as error:
         raise Failed("the access log cannot be read", str(error)) from error
-    if done.returncode:
-        raise Failed("the access log cannot be read", done.stderr)
-    return list(parse_lines(json.loads(line)["MESSAGE"] for line in done.stdout.splitlines()))
+    return list(parse_lines(json.loads(line)["MESSAGE"] for line in lines))
 
 
 def _visits(entries: Iterable[Document], until: float, health_paths: Mapping[str, str]) -> Iterator[Visit]:

@@ -7,8 +7,9 @@ import select
 import signal
 import subprocess
 import tempfile
-import time
 from typing import IO
+
+from colonnade.onhost.lib.polling import wait_until
 
 STANDARD_OUTPUT = 1
 
@@ -22,7 +23,6 @@ def operator_is_gone() -> bool:
 
 def watched(command: str, within: float) -> tuple[int, str]:
     """Returns the exit status and output of a shell command. The status is 124 if this function has ended it."""
-    deadline = time.monotonic() + within
     with tempfile.TemporaryFile("w+", errors="replace") as output:
         process = subprocess.Popen(
             ["/bin/sh", "-c", command],
@@ -31,12 +31,11 @@ def watched(command: str, within: float) -> tuple[int, str]:
             stderr=subprocess.STDOUT,
             start_new_session=True,
         )
-        while process.poll() is None:
-            if time.monotonic() > deadline or operator_is_gone():
-                os.killpg(process.pid, signal.SIGKILL)
-                process.wait()
-                return 124, content(output)
-            time.sleep(0.05)
+        wait_until(lambda: process.poll() is not None or operator_is_gone(), within, 0.05)
+        if process.returncode is None:
+            os.killpg(process.pid, signal.SIGKILL)
+            process.wait()
+            return 124, content(output)
         return process.returncode, content(output)
 
 

@@ -20,6 +20,7 @@ from colonnade.model.postgres import Postgres
 from colonnade.model.probe import Reading
 from colonnade.model.progress import Log, server_lines
 from colonnade.observe.run_probes import run_probes
+from colonnade.onhost.lib.transient_units import unit_prefix
 from colonnade.onhost.lib.wal import timeline_of
 from colonnade.onhost.steps.kept_data import keep_data, keep_sequences, kept_sequences
 from colonnade.operations.backup.recovery_target import RecoveryTarget
@@ -228,7 +229,7 @@ class DatabaseReplacement:
 
         async def replace(remote: Remote) -> None:
             """Runs the server's restore in a systemd unit, and shows progress. Raises NotRestored on failure."""
-            run = f"systemd-run --quiet --wait --collect --unit={RESTORE_UNIT} {commands[remote.server.name]}"
+            run = f"{unit_prefix(RESTORE_UNIT, '--wait')} {commands[remote.server.name]}"
             restoring = asyncio.ensure_future(remote.run(run))
             with closing(WaitLines(server_lines(self.log))) as lines:
                 while not (await asyncio.wait([restoring], timeout=LOOK_EVERY))[0]:

@@ -7,11 +7,12 @@ from __future__ import annotations
 
 import time
 from collections.abc import Collection, Iterable, Sequence
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
+from colonnade.onhost.lib.postgres_client import Client, NoAnswer
 from colonnade.onhost.lib.systemd import warn
 from colonnade.onhost.programs.app.watched_worker import Worker
-from colonnade.onhost.programs.databases.app_connections import NoAnswer, end_connection, open_cursor, read_connections
+from colonnade.onhost.programs.databases.app_connections import end_connection, open_client, read_connections
 from colonnade.onhost.programs.databases.long_work import describe_end, is_runaway
 
 # Seconds.
@@ -81,8 +82,8 @@ class AbandonedRequests:
             return
         for index, login in enumerate(self.logins):
             try:
-                with open_cursor(login) as cursor:
-                    self._end_runaways(cursor, abandoned)
+                with open_client(login) as database:
+                    self._end_runaways(database, abandoned)
                 self.errors.pop(index, None)
             except NoAnswer as error:
                 if str(error) != self.errors.get(index):
@@ -100,9 +101,9 @@ class AbandonedRequests:
         self.late[worker.unit] = update_late(self.late[worker.unit], waiting, now, self.timeout)
         return find_abandoned(self.late[worker.unit], clients, now, self.timeout)
 
-    def _end_runaways(self, cursor: Any, abandoned: Sequence[tuple[Worker, Waiting]]) -> None:
+    def _end_runaways(self, database: Client, abandoned: Sequence[tuple[Worker, Waiting]]) -> None:
         """Ends each runaway connection of an abandoned request, and logs the reason for its worker."""
-        connections = read_connections(cursor, self.workers[0].app, self.timeout)
+        connections = read_connections(database, self.workers[0].app, self.timeout)
         # Later than PostgreSQL's look, so that no query seems to be older than its request.
         now = time.monotonic()
         # The latest request that began before a query is most likely the query's own.
@@ -110,7 +111,7 @@ class AbandonedRequests:
         for connection in connections:
             for worker, request in latest_first:
                 if is_runaway(connection, worker.name, now - request.began, self.timeout):
-                    if end_connection(cursor, connection):
+                    if end_connection(database, connection):
                         worker.log(describe_end(connection, _reason(request)))
                     break
 

@@ -6,6 +6,8 @@ import asyncio
 import sys
 from typing import Any
 
+from colonnade.onhost.lib.postgres_client import Client, NoAnswer
+
 # For a login, and for a query. The unit's TimeoutStopSec has room for those of the guard's end.
 TIMEOUT_SECONDS = 5
 NAME = "colonnade migration guard"
@@ -15,8 +17,8 @@ class Database:
     """A connection that is made again after a failure."""
 
     def __init__(self, **login: str) -> None:
-        self._login = {**login, "application_name": NAME}
-        self._connection: Any = None
+        options = f"-c statement_timeout={TIMEOUT_SECONDS}s -c search_path=pg_catalog"
+        self._client = Client(connect_timeout=TIMEOUT_SECONDS, options=options, **login | {"application_name": NAME})
 
     async def rows(self, statement: str, **values: object) -> list[dict[str, Any]] | None:
         """Runs the statement. Returns None if PostgreSQL does not answer."""
@@ -24,19 +26,10 @@ class Database:
 
     def _rows(self, statement: str, values: dict[str, object]) -> list[dict[str, Any]] | None:
         """Runs the statement and returns its rows, or None without an answer. It replaces a broken connection once."""
-        import psycopg2.extras  # Only servers have it.
-
         # The first attempt may find a connection that a failover has closed.
-        for _ in range(2 if self._connection else 1):
+        for _ in range(2 if self._client.is_open else 1):
             try:
-                if not self._connection:
-                    options = f"-c statement_timeout={TIMEOUT_SECONDS}s -c search_path=pg_catalog"
-                    self._connection = psycopg2.connect(connect_timeout=TIMEOUT_SECONDS, options=options, **self._login)
-                    self._connection.autocommit = True
-                with self._connection.cursor(cursor_factory=psycopg2.extras.RealDictCursor) as cursor:
-                    cursor.execute(statement, values)
-                    return list(cursor.fetchall())
-            except psycopg2.Error as error:
+                return self._client.records(statement, values)
+            except NoAnswer as error:
                 print(f"no answer from the primary: {error}", file=sys.stderr, flush=True)
-                self._connection = None
         return None

@@ -14,6 +14,7 @@ from pathlib import Path
 
 from colonnade.onhost.lib.metrics import Sample, path_of, write_metrics
 from colonnade.onhost.lib.own_files import read_sql
+from colonnade.onhost.lib.postgres_client import NoAnswer
 from colonnade.onhost.lib.unit_names import AppUnit, parse_unit
 from colonnade.onhost.programs.app.job_runs import IS_OFF, SILENCE, next_times, run_transaction
 
@@ -23,13 +24,11 @@ LAST_RUNS = read_sql(__name__, "last-runs.sql")
 
 
 def main(app: str) -> None:
-    import psycopg2
-
     try:
         is_off = (APPS / app / "paused").exists() or run_transaction(IS_OFF)[0][0]
         rows = run_transaction(LAST_RUNS, silence=SILENCE) if run_transaction(HAS_RUNS)[0][0] else []
-    except psycopg2.Error as error:
-        print(str(error).strip(), file=sys.stderr)
+    except NoAnswer as error:
+        print(error, file=sys.stderr)
         return
     runs = {job: [float(moment or 0) for moment in moments] for job, *moments in rows}
     write_metrics(path_of(f"jobs-{app}"), samples(app, runs, is_off), {})

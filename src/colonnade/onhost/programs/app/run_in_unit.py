@@ -8,6 +8,7 @@ from __future__ import annotations
 import signal
 import subprocess
 
+from colonnade.onhost.lib.commands import shell_status
 from colonnade.onhost.steps.transient import with_sizes_in_bytes
 
 
@@ -23,4 +24,4 @@ def main(unit: str, *command: str) -> int:
     if status := process.wait():
         # systemd-run can also end before its unit, which must not go on beside the job's next run.
         subprocess.run(["systemctl", "stop", unit], stderr=subprocess.DEVNULL, check=False)
-    return status if status >= 0 else 128 - status
+    return shell_status(status)

@@ -19,7 +19,10 @@ from collections.abc import Callable
 from datetime import UTC, datetime
 from zoneinfo import ZoneInfo
 
+from colonnade.onhost.lib.commands import shell_status
 from colonnade.onhost.lib.own_files import read_sql
+from colonnade.onhost.lib.polling import poll
+from colonnade.onhost.lib.postgres_client import NoAnswer
 from colonnade.onhost.programs.app.job_runs import IS_OFF, SILENCE, Rows, next_times, run_transaction
 from colonnade.onhost.programs.app.kill_timer import KillTimer, now
 from colonnade.onhost.programs.app.stopping import LOOK_EVERY, Members, own_unit, stop_unit
@@ -75,7 +78,7 @@ def main(job: str, schedule: str, *command: str) -> None:
     ended.set()
     timer.set(0)
     retry_transaction(DATABASE_TIMEOUT, ENDED, token=token, status=status)
-    sys.exit(status if status >= 0 else 128 - status)
+    sys.exit(shell_status(status))
 
 
 def latest_time(schedule: str, now: float, next_times: Callable[[str, float], list[int]] = next_times) -> int | None:
@@ -183,14 +186,10 @@ def end_of_term(rows: Rows | None, began: float) -> float | None:
 
 def retry_transaction(timeout: float, *statements: str, **values: object) -> Rows | None:
     """Repeats a transaction until the database answers. None if it does not within the timeout."""
-    import psycopg2
-
-    deadline = time.monotonic() + timeout
-    while True:
+    for _ in poll(timeout, 2):
         try:
             return run_transaction(*statements, **values)
-        except psycopg2.Error as error:
-            if time.monotonic() > deadline:
-                print(str(error).strip(), file=sys.stderr)
-                return None
-            time.sleep(2)
+        except NoAnswer as error:
+            reason = str(error)
+    print(reason, file=sys.stderr)
+    return None

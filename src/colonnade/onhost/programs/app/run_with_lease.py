@@ -16,6 +16,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from colonnade.onhost.lib.own_files import read_sql
+from colonnade.onhost.lib.postgres_client import NoAnswer
 from colonnade.onhost.lib.systemd import notify
 from colonnade.onhost.lib.transient_units import unit_command
 from colonnade.onhost.programs.app.job_runs import run_transaction
@@ -103,15 +104,13 @@ class Lease:
 
     def query(self, statement: str, **values: object) -> Row | None:
         """Runs a statement, and returns the row as it is then. Returns None if the database gives no row."""
-        import psycopg2
-
         try:
             rows = run_transaction(
                 statement, READ, process=self.process, server=self.server, token=self.token, **values
             )
-        except psycopg2.Error as error:
+        except NoAnswer as error:
             if str(error) != self.error:
-                print(f"{self.process}: its lease cannot be read: {str(error).strip()}", flush=True)
+                print(f"{self.process}: its lease cannot be read: {error}", flush=True)
             self.error = str(error)
             return None
         self.error = ""

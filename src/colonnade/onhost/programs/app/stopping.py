@@ -17,6 +17,7 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from colonnade.onhost.lib.control_groups import own_group
+from colonnade.onhost.lib.polling import wait_until
 
 SHELLS = ("sh", "ash", "bash", "dash", "ksh", "mksh", "zsh")
 # The signals with which a script's trap asks a program to stop.
@@ -113,11 +114,11 @@ def ask_to_stop(processes: Mapping[int, Process], chosen: Sequence[int], members
 
     # A suspended program keeps a signal pending, so /proc shows what a trap has sent.
     send(signal.SIGSTOP, programs)
-    soon(lambda: all(read_process(pid).state in "TZ" for pid in programs))
+    wait_until(lambda: all(read_process(pid).state in "TZ" for pid in programs), REACTION, 0.005)
     for pid in asked:
         send(signals[pid], [pid])
     send(signal.SIGCONT, shells)
-    is_settled = soon(traps_have_run)
+    is_settled = wait_until(traps_have_run, REACTION, 0.005)
     signalled = [pid for pid in programs if read_process(pid).has_request]
     if is_settled and not signalled:
         tree = {pid: processes[pid] for pid in chosen}
@@ -152,16 +153,6 @@ def send(number: int, pids: Iterable[int]) -> None:
     for pid in pids:
         with suppress(ProcessLookupError):
             os.kill(pid, number)
-
-
-def soon(condition: Callable[[], bool]) -> bool:
-    """Returns whether the condition becomes true within REACTION seconds."""
-    deadline = time.monotonic() + REACTION
-    while not condition():
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(0.005)
-    return True
 
 
 def read_process(pid: int) -> Process:

@@ -19,6 +19,7 @@ from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.haproxy import ask_haproxy
 from colonnade.onhost.lib.live_record import Report
 from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.polling import poll
 from colonnade.onhost.lib.systemd import notify, warn
 from colonnade.onhost.programs.app.missed_changes import Standing, follow_record, read_standing
 from colonnade.onhost.steps.held import is_held
@@ -75,13 +76,11 @@ class Watch:
 
     def await_others(self, seconds: float) -> None:
         """Asks until the other servers have answered, or the time is over. They may be booting too."""
-        deadline, expected = time.monotonic() + seconds, min(MANY, len(self.settings["others"]))
-        self.publish()
-        self.ask(MANY)
-        while len(self.answers) < expected and time.monotonic() < deadline:
-            time.sleep(0.2)
+        for _ in poll(seconds, 0.2):
             self.publish()
             self.ask(MANY)
+            if len(self.answers) >= min(MANY, len(self.settings["others"])):
+                return
 
     def follow(self) -> bool:
         """Holds or starts each app. Returns whether this server is behind with any."""

@@ -15,6 +15,7 @@ from typing import TypedDict
 
 from colonnade.onhost.lib.haproxy import ask_haproxy
 from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.polling import wait_until
 from colonnade.onhost.lib.systemd import warn
 from colonnade.onhost.lib.threads import start_essential_thread
 from colonnade.onhost.programs.app.abandoned_requests import AbandonedRequests
@@ -203,9 +204,7 @@ class Watch:
         """Asks systemd to stop the worker as a deploy would, and waits until the worker has ended."""
         pids = set(self.worker.pids())
         self.worker.begin_restart()
-        deadline = time.monotonic() + self.app["drain"]
-        while pids & set(self.worker.pids()) and time.monotonic() < deadline:
-            time.sleep(QUIET)
+        wait_until(lambda: pids.isdisjoint(self.worker.pids()), self.app["drain"], QUIET)
 
     def _restart_with_scoreboard(self, scoreboard: Scoreboard) -> None:
         """Takes the worker out of rotation, and ends it when only the pages that hang are left in it."""
@@ -225,9 +224,7 @@ class Watch:
 
     def _await_successor(self) -> None:
         """Waits until the new worker answers, and the proxies have noticed."""
-        deadline = time.monotonic() + self.app["start"]
-        while not self.worker.health(QUIET) and time.monotonic() < deadline:
-            time.sleep(1)
+        wait_until(lambda: self.worker.health(QUIET), self.app["start"], 1)
         time.sleep(QUIET)
         self.answered = time.monotonic()
 

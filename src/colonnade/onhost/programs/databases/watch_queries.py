@@ -6,14 +6,14 @@ It watches the apps with `limit_requests`. long_work.py decides.
 from __future__ import annotations
 
 import time
-from typing import Any, TypedDict
+from typing import TypedDict
 
 from colonnade.onhost.lib.journal import log_app_error
 from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.postgres_client import Client, NoAnswer
 from colonnade.onhost.programs.databases.app_connections import (
-    NoAnswer,
     end_connection,
-    open_cursor,
+    open_client,
     read_connections,
     read_limit,
 )
@@ -37,8 +37,8 @@ def main() -> None:
     last_error = ""
     while True:
         try:
-            with open_cursor({"host": settings["sockets"]}, "-c pg_stat_statements.track=none") as cursor:
-                watch(cursor, settings["apps"])
+            with open_client({"host": settings["sockets"]}, "-c pg_stat_statements.track=none") as client:
+                watch(client, settings["apps"])
         except NoAnswer as error:
             if str(error) != last_error:
                 print(f"waiting for PostgreSQL: {error}", flush=True)
@@ -46,17 +46,17 @@ def main() -> None:
         time.sleep(2 * INTERVAL_SECONDS)
 
 
-def watch(cursor: Any, apps: list[Limits]) -> None:
+def watch(client: Client, apps: list[Limits]) -> None:
     """Ends the harmful connections of all apps, in an endless loop."""
     while True:
         for limits in apps:
-            end_harmful(cursor, limits["app"], limits["timeout"])
+            end_harmful(client, limits["app"], limits["timeout"])
         time.sleep(INTERVAL_SECONDS)
 
 
-def end_harmful(cursor: Any, app: str, timeout: int) -> None:
+def end_harmful(client: Client, app: str, timeout: int) -> None:
     """Ends the app's harmful database connections, and writes the reason for each to the app's log."""
-    connections = read_connections(cursor, app, timeout)
-    for connection, reason in find_harmful(app, connections, read_limit(cursor, app), timeout).items():
-        if end_connection(cursor, connection):
+    connections = read_connections(client, app, timeout)
+    for connection, reason in find_harmful(app, connections, read_limit(client, app), timeout).items():
+        if end_connection(client, connection):
             log_app_error(app, connection.unit, describe_end(connection, reason))

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import os
-import subprocess
+import sys
 
-from colonnade.onhost.programs.disks.commands import output, run
+from colonnade.onhost.lib.commands import call, output
 
 
 def file_system_size(header: str) -> int:
@@ -17,28 +17,29 @@ def file_system_size(header: str) -> int:
 def check(*arguments: str) -> None:
     """Checks the file system with e2fsck, and lets it make safe repairs."""
     # Status 1 says that e2fsck has repaired something, as after a power cut.
-    run("e2fsck", "-p", *arguments, good=(0, 1))
+    if (status := call("e2fsck", "-p", *arguments, check=False).returncode) not in (0, 1):
+        sys.exit(status)
 
 
 def main(folder: str, account: str) -> None:
     image, mount, files = f"{folder}/image", f"{folder}/mount", f"{folder}/mount/files"
     if os.path.ismount(mount):
-        run("umount", mount)
+        call("umount", mount)
     # With one device for the file, e2fsck refuses while the file system is still mounted anywhere.
     device = output("losetup", "--find", "--show", "--nooverlap", image)
     try:
-        run("losetup", "--set-capacity", device)
+        call("losetup", "--set-capacity", device)
         check(device)
         if file_system_size(output("dumpe2fs", "-h", device)) < os.path.getsize(image):
             check("-f", device)
-            run("resize2fs", device)
+            call("resize2fs", device)
         # To initialise the inode tables would punch holes into the file, and give up room that is reserved.
-        run("mount", "-o", "nosuid,nodev,noinit_itable", device, mount)
+        call("mount", "-o", "nosuid,nodev,noinit_itable", device, mount)
     finally:
         # A device that is mounted stays until it is unmounted.
-        subprocess.call(["losetup", "--detach", device])
+        call("losetup", "--detach", device, check=False)
     if not os.path.isdir(files):
         os.mkdir(files, 0o700)
     # On the server from which an image was copied, the account may have had another number.
     if output("stat", "-c", "%U", files) != account:
-        run("chown", "-R", f"{account}:", files)
+        call("chown", "-R", f"{account}:", files)

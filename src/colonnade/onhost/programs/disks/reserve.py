@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import os
 import sys
-from contextlib import suppress
 
-from colonnade.onhost.lib.files import rename
+from colonnade.onhost.lib.commands import call
+from colonnade.onhost.lib.files import remove, rename
 from colonnade.onhost.lib.sizes import format_size
-from colonnade.onhost.programs.disks.commands import run
 
 GB = 2**30
 
@@ -30,13 +29,12 @@ def main(image: str, gigabytes: str) -> None:
     has = os.path.getsize(image) if os.path.exists(image) else 0
     if has == size:
         return
-    with suppress(FileNotFoundError):
-        os.remove(part)
+    remove(part)
     disk = os.statvfs(os.path.dirname(image))
     if reason := objection(size, has, disk.f_bavail * disk.f_frsize, disk.f_blocks * disk.f_frsize):
         sys.exit(reason)
     os.umask(0o077)
-    run("fallocate", "-l", str(size), image if has else part)
+    call("fallocate", "-l", str(size), image if has else part)
     if not has:
-        run("mkfs.ext4", "-q", "-m", "0", "-E", "nodiscard", part)
+        call("mkfs.ext4", "-q", "-m", "0", "-E", "nodiscard", part)
         rename(part, image)

@@ -17,6 +17,7 @@ from contextlib import suppress
 from typing import Literal, NamedTuple
 
 from colonnade.onhost.lib.files import remove, rename, write_atomically
+from colonnade.onhost.lib.polling import poll
 from colonnade.onhost.programs.etcd.crashes import forget_crashes, has_bad_data, note_end
 from colonnade.onhost.programs.etcd.membership import (
     QUORUM_SECONDS,
@@ -153,13 +154,11 @@ def find_cluster(settings: Settings) -> Cluster | None:
         if not (status := read_status(settings, url)) or status.get("isLearner"):
             continue
         # An election ends a request with an error.
-        deadline = time.monotonic() + QUORUM_SECONDS
-        while time.monotonic() < deadline:
+        for _ in poll(QUORUM_SECONDS, 0.1):
             with suppress(OSError):
                 members = list_members(settings, url)
                 own = next((member for member in members if member.peer_url == settings["peer_url"]), None)
                 return Cluster(url, members, own)
-            time.sleep(0.1)
     return None
 
 

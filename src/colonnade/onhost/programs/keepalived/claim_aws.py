@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import json
 import socket
-import subprocess
 import sys
 import time
 import urllib.error
@@ -20,6 +19,7 @@ from typing import Any, Protocol
 from xml.etree import ElementTree
 
 from colonnade.onhost.lib.aws import Access, Request, sign
+from colonnade.onhost.lib.commands import output_of
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 from colonnade.onhost.programs.keepalived.mover_settings import HERE, MOVING, ONLY_READ, READABLE, Settings
 
@@ -111,9 +111,8 @@ def ensure_address(private: str, primary: str) -> None:
         try:
             test.bind((private, 0))
         except OSError:
-            shown = subprocess.run(["ip", "-j", "address", "show", "to", primary], check=True, stdout=subprocess.PIPE)
-            card = json.loads(shown.stdout)[0]["ifname"]
-            subprocess.run(["ip", "address", "replace", f"{private}/32", "dev", card], check=True)
+            card = json.loads(output_of("ip", "-j", "address", "show", "to", primary))[0]["ifname"]
+            output_of("ip", "address", "replace", f"{private}/32", "dev", card)
 
 
 def call(api: str, region: str, credentials: Mapping[str, str], parameters: Mapping[str, str]) -> dict[str, Any]:

@@ -7,12 +7,13 @@ connection without an in-flight request is closed at once, the others after thei
 from __future__ import annotations
 
 import re
-import subprocess
 import time
 from typing import TypedDict
 
+from colonnade.onhost.lib.commands import output
 from colonnade.onhost.lib.haproxy import ask_haproxy
 from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.polling import poll
 
 # Seconds for all responses, and for an answer of HAProxy.
 PATIENCE, ANSWER_SECONDS = 60, 0.5
@@ -25,18 +26,20 @@ class Settings(TypedDict):
 
 def main(address: str) -> None:
     settings: Settings = read_settings()
-    deadline, established = time.monotonic() + PATIENCE, ("state", "established", "src", address)
-    while time.monotonic() < deadline:
+    established = ("state", "established", "src", address)
+    for _ in poll(PATIENCE, 0):
         try:
             sessions = ask_haproxy(settings["haproxy"], "show sess", ANSWER_SECONDS)
         except TimeoutError:
             sessions = ""  # A HAProxy that hangs sends no response either.
         except OSError:
             return
-        output_of("ss", "--kill", "--tcp", "--numeric", *established, "and", "not", in_flight(sessions))
+        output("ss", "--kill", "--tcp", "--numeric", *established, "and", "not", in_flight(sessions), check=False)
         time.sleep(0.1)
+        if not output("ss", "-Htn", *established, check=False):
+            return
         # The address may return, with new connections.
-        if not output_of("ss", "-Htn", *established) or output_of("ip", "-o", "addr", "show", "to", address):
+        if output("ip", "-o", "addr", "show", "to", address, check=False):
             return
 
 
@@ -44,7 +47,3 @@ def in_flight(sessions: str) -> str:
     """Returns a filter of `ss` for the visitors that HAProxy's `show sess` lists. Port 0 matches no connection."""
     clients = (f"[{host}]:{port}" if ":" in host else f"{host}:{port}" for host, port in CLIENT.findall(sessions))
     return f"( dport = :0 {''.join(f'or dst {client} ' for client in clients)} )"
-
-
-def output_of(*command: str) -> bytes:
-    return subprocess.run(command, stdout=subprocess.PIPE).stdout

@@ -5,12 +5,12 @@
 
 import json
 import socket
-import subprocess
 import sys
 import time
 from pathlib import Path
 from typing import TypedDict
 
+from colonnade.onhost.lib.commands import output
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 
 # The default route of the server itself stays: these two are more specific.
@@ -57,30 +57,30 @@ def join(link: str, address: str, inside: str, balancers: list[str]) -> None:
     """Makes a tunnel to every balancer. Packets without a known receiver, such as ARP's, go to all balancers."""
     if not Path(f"/sys/class/net/{link}").exists():
         tunnel = ("type", "vxlan", "id", "1", "dstport", "4789", "local", address, "dev", card_of(address))
-        run("ip", "link", "add", link, *tunnel)
-    run("ip", "address", "replace", f"{inside}/16", "dev", link)
-    run("ip", "link", "set", link, "up")
-    entries = json.loads(run("bridge", "-j", "fdb", "show", "dev", link))
+        output("ip", "link", "add", link, *tunnel)
+    output("ip", "address", "replace", f"{inside}/16", "dev", link)
+    output("ip", "link", "set", link, "up")
+    entries = json.loads(output("bridge", "-j", "fdb", "show", "dev", link))
     present = {entry["dst"] for entry in entries if entry["mac"] == ALL}
     for balancer in present.difference(balancers):
-        run("bridge", "fdb", "del", ALL, "dev", link, "dst", balancer)
+        output("bridge", "fdb", "del", ALL, "dev", link, "dst", balancer)
     for balancer in set(balancers).difference(present):
-        run("bridge", "fdb", "append", ALL, "dev", link, "dst", balancer)
+        output("bridge", "fdb", "append", ALL, "dev", link, "dst", balancer)
 
 
 def use(gateway: str, link: str, networks: list[str]) -> None:
     """Routes through the gateway all but the site's `networks`: at AWS only the default route leads to other zones."""
-    for default in json.loads(run("ip", "-j", "route", "show", "default"))[:1]:
+    for default in json.loads(output("ip", "-j", "route", "show", "default"))[:1]:
         way = ("via", default["gateway"], "onlink") if "gateway" in default else ()
         for network in (*PROVIDER, *networks):
-            run("ip", "route", "replace", network, *way, "dev", default["dev"], "metric", LAST)
+            output("ip", "route", "replace", network, *way, "dev", default["dev"], "metric", LAST)
     for half in HALVES:
-        run("ip", "route", "replace", half, "via", gateway, "dev", link)
+        output("ip", "route", "replace", half, "via", gateway, "dev", link)
 
 
 def card_of(address: str) -> str:
     """Returns the name of the network interface that has the address."""
-    return str(json.loads(run("ip", "-j", "address", "show", "to", address))[0]["ifname"])
+    return str(json.loads(output("ip", "-j", "address", "show", "to", address))[0]["ifname"])
 
 
 def is_routed(link: str, table: str) -> bool:
@@ -94,7 +94,7 @@ def is_routed(link: str, table: str) -> bool:
 def first_answering(gateways: list[str], link: str) -> str:
     """Returns the first gateway that answers, or nothing."""
     # After a reboot a balancer can have another hardware address, and the kernel would try the old one for 8 s.
-    run("ip", "neighbour", "flush", "dev", link)
+    output("ip", "neighbour", "flush", "dev", link)
     return next(filter(answers, gateways), "")
 
 
@@ -108,8 +108,3 @@ def answers(gateway: str) -> bool:
             return bool(probe.recv(64))
         except OSError:
             return False
-
-
-def run(*command: str) -> str:
-    """Runs a command and returns its output. Raises an error if it fails."""
-    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout

@@ -8,12 +8,12 @@ fails, Patroni gives the key back, and stays out of elections for 20 s.
 from __future__ import annotations
 
 import sys
-import time
 from contextlib import suppress
 
 from colonnade.onhost.lib.etcd import ABSENT, Key
 from colonnade.onhost.lib.own_files import read_settings
 from colonnade.onhost.lib.patroni import FAILURES, RESET_TAG, Cluster, ClusterSettings
+from colonnade.onhost.lib.polling import poll
 from colonnade.onhost.lib.systemd import warn
 from colonnade.onhost.programs.patroni.election import Member, objection, read_election
 
@@ -42,14 +42,12 @@ def main() -> None:
 
 def reason_to_refuse(cluster: Cluster, urls: dict[str, str]) -> str:
     """Returns why this server must not be promoted, or nothing."""
-    deadline = time.monotonic() + PATIENCE
-    while True:
+    for _ in poll(PATIENCE, 0.2):
         try:
             return count_votes(cluster, urls)
         except FAILURES as error:
-            if time.monotonic() >= deadline:
-                return str(error)
-        time.sleep(0.2)
+            reason = str(error)
+    return reason
 
 
 def count_votes(cluster: Cluster, urls: dict[str, str]) -> str:

@@ -17,6 +17,7 @@ import time
 from contextlib import suppress
 from urllib.parse import urlsplit
 
+from colonnade.onhost.lib import postgres
 from colonnade.onhost.lib.commands import output_of
 from colonnade.onhost.lib.etcd import ABSENT
 from colonnade.onhost.lib.https import Json
@@ -92,7 +93,7 @@ def psql_for(cluster: Cluster, primary: Json, purpose: str) -> tuple[str, ...]:
         f"sslmode=verify-ca sslrootcert={paths['ca']} sslcert={paths['certificate']} sslkey={paths['key']} "
         "connect_timeout=5 keepalives_idle=5 keepalives_interval=2 keepalives_count=5"
     )
-    return paths["psql"], "-wqXAt", "-d", connection
+    return tuple(postgres.psql("-w", database=connection, program=paths["psql"]))
 
 
 def report_commits(cluster: Cluster) -> None:

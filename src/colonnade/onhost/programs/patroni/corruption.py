@@ -25,6 +25,7 @@ from colonnade.onhost.lib.https import Json
 from colonnade.onhost.lib.metrics import Sample, write_metrics
 from colonnade.onhost.lib.own_files import read_settings
 from colonnade.onhost.lib.patroni import FAILURES, Cluster, ClusterSettings, exit_on_failure
+from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.systemd import warn
 from colonnade.onhost.programs.patroni.pages import PAGES_PER_FILE, RELATION_FILE, first_bad_page, relation_files
 
@@ -210,8 +211,8 @@ class Member(Cluster):
 
     def last_failure(self) -> int:
         """Returns the Unix time of the last checksum failure that PostgreSQL has counted, or 0."""
-        psql = (self.paths["psql"], "-AtqX", "-h", self.paths["sockets"], "-c", LAST_FAILURE)
-        return int(output_of("setpriv", "--reuid=postgres", *psql, timeout=5).strip() or 0)
+        command = psql("-c", LAST_FAILURE, sockets=self.paths["sockets"], program=self.paths["psql"])
+        return int(output_of("setpriv", "--reuid=postgres", *command, timeout=5).strip() or 0)
 
     def log_before(self, moment: int) -> str:
         period = (f"--since=@{moment - 60}", f"--until=@{moment + 5}")

@@ -4,12 +4,12 @@ Otherwise its member key would stay until its lease ends, and for two hours its 
 nobody reads.
 """
 
-import time
 from contextlib import suppress
 
 from colonnade.onhost.lib.commands import output_of
 from colonnade.onhost.lib.own_files import read_settings
 from colonnade.onhost.lib.patroni import STAMPS, Cluster, ClusterSettings, exit_on_failure
+from colonnade.onhost.lib.polling import poll
 
 
 class Settings(ClusterSettings):
@@ -42,10 +42,8 @@ def keep_slots_for(cluster: Cluster, duration: str) -> None:
 
 def await_dropped(cluster: Cluster, slot: str) -> None:
     """Waits up to 30 s until Patroni has dropped the replication slot. Raises OSError if it has not."""
-    deadline = time.monotonic() + 30
-    while time.monotonic() < deadline:
+    for _ in poll(30, 0.5):
         with suppress(OSError):
             if not has_slot(cluster, slot):
                 return
-        time.sleep(0.5)
     raise OSError(f"Patroni has not dropped the slot {slot} within 30 s; try: colonnade status")

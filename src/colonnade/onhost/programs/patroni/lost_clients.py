@@ -16,6 +16,7 @@ from typing import NamedTuple, TypedDict
 
 from colonnade.onhost.lib.commands import output_of
 from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.sessions import ending_sessions
 from colonnade.onhost.lib.systemd import warn
 
@@ -115,7 +116,7 @@ def end_sessions(peers: Collection[str]) -> None:
         peer, pids = line.split()[3], re.findall(r'"postgres",pid=(\d+)', line)
         if peer in peers and len(pids) == 1:
             try:
-                if output_of("psql", "-AtqX", "-c", ending_sessions(pids[0]), timeout=COMMAND).endswith("|t\n"):
+                if output_of(*psql("-c", ending_sessions(pids[0])), timeout=COMMAND).endswith("|t\n"):
                     warn(f"ending the session of {peer}, process {pids[0]}: its server does not answer")
             except subprocess.SubprocessError as error:
                 warn(f"cannot end the session of {peer}: {error}")

@@ -14,6 +14,7 @@ from colonnade.onhost.lib.commands import output_of
 from colonnade.onhost.lib.files import flush, free_bytes
 from colonnade.onhost.lib.https import Json
 from colonnade.onhost.lib.patroni import Cluster, ClusterSettings
+from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.wal import Lineage, timeline_of
 from colonnade.onhost.programs.patroni.election import Position
 from colonnade.onhost.programs.patroni.stalls import Stall
@@ -116,7 +117,7 @@ class Member(Cluster):
         return True
 
     def sql(self, query: str) -> list[str]:
-        return output_of(self.paths["psql"], "-AtqX", "-h", self.paths["sockets"], "-c", query).splitlines()
+        return output_of(*psql("-c", query, sockets=self.paths["sockets"], program=self.paths["psql"])).splitlines()
 
     def change(self, *words: str) -> None:
         output_of(*self.patronictl, *words)

@@ -21,6 +21,7 @@ from colonnade.onhost.lib.commands import output_of
 from colonnade.onhost.lib.etcd import QuickEtcd
 from colonnade.onhost.lib.own_files import read_settings, read_sql
 from colonnade.onhost.lib.patroni import Cluster, ClusterSettings, exit_on_failure
+from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.programs.patroni.replay import postmaster_folder
 
 END_READERS = read_sql(__name__, "end-readers.sql")
@@ -108,7 +109,7 @@ def follows_primary() -> bool:
 
 
 def _query(sql: str) -> str:
-    return output_of("psql", "-AtqX", "-d", "postgres", text=sql, timeout=10).strip()
+    return output_of(*psql(), text=sql, timeout=10).strip()
 
 
 def wake_replicas(cluster: Cluster) -> None:

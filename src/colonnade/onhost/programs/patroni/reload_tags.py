@@ -5,13 +5,13 @@ configuration when it starts.
 """
 
 import os
-import time
 from contextlib import suppress
 from typing import TypedDict
 
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.own_files import read_settings
 from colonnade.onhost.lib.patroni import ask_patroni
+from colonnade.onhost.lib.polling import poll
 
 SECONDS = 15
 
@@ -26,15 +26,12 @@ class Settings(TypedDict):
 def main() -> int:
     settings: Settings = read_settings()
     run(["systemctl", "reload", "patroni.service"])
-    deadline = time.monotonic() + SECONDS
-    while run(["systemctl", "is-active", "patroni.service"]).returncode == 0:
+    for _ in poll(SECONDS, 0.2):
+        if run(["systemctl", "is-active", "patroni.service"]).returncode:
+            return 0
         with suppress(OSError):
             tags = ask_patroni(f"{settings['url']}/patroni", settings["ca"], 2).get("tags", {})
             if bool(tags.get("nofailover")) == os.path.exists(settings["drained"]):
                 return 0
-        if time.monotonic() >= deadline:
-            advice = "if it has run since before its folder existed, restart it"
-            print(f"Patroni does not follow {settings['drained']}; {advice}")
-            return 1
-        time.sleep(0.2)
-    return 0
+    print(f"Patroni does not follow {settings['drained']}; if it has run since before its folder existed, restart it")
+    return 1

@@ -9,10 +9,11 @@ import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from colonnade.onhost.lib.commands import call, succeeds
 from colonnade.onhost.lib.own_files import beside_launcher
 from colonnade.onhost.lib.postgres import LOWEST_LIMITS
 from colonnade.onhost.lib.users import AS_POSTGRES
-from colonnade.onhost.programs.pgbackrest.commands import call, call_pgbackrest, succeeds
+from colonnade.onhost.programs.pgbackrest.commands import call_pgbackrest
 from colonnade.onhost.programs.pgbackrest.replay import Replay, server_options
 from colonnade.onhost.programs.pgbackrest.settings import Settings
 

@@ -9,12 +9,13 @@ import os
 import sys
 import time
 
+from colonnade.onhost.lib.commands import output
 from colonnade.onhost.lib.files import remove
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.repository import run_pgbackrest
 from colonnade.onhost.lib.users import AS_POSTGRES
-from colonnade.onhost.programs.pgbackrest.commands import log, output
+from colonnade.onhost.programs.pgbackrest.commands import log
 from colonnade.onhost.programs.pgbackrest.settings import FILE, Settings
 
 END = "SELECT substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8), pg_current_wal_insert_lsn()"

@@ -1,4 +1,4 @@
-"""Runs commands whose errors go straight to the program's caller. A command that fails ends the program."""
+"""Runs pgBackRest, whose errors and progress go straight to the program's caller. A failure ends the program."""
 
 from __future__ import annotations
 
@@ -10,8 +10,9 @@ import subprocess
 import sys
 import tempfile
 import time
-from typing import IO, Any, Literal
+from typing import IO, Literal
 
+from colonnade.onhost.lib.commands import shell_status
 from colonnade.onhost.lib.repository import read_text, run_pgbackrest
 
 INTERRUPTED = 128 + signal.SIGPIPE
@@ -19,30 +20,12 @@ PERCENTAGE = re.compile(r"(\d+)[\d.]*%\)")
 ROUTINE = re.compile(r" P\d+ +(DETAIL|INFO): ")
 
 
-def call(*words: str, check: bool = True, **options: Any) -> subprocess.CompletedProcess[str]:
-    """Runs a command. With `check`, its failure ends the program with the status that a shell would have."""
-    done = subprocess.run(words, errors="surrogateescape", **options)
-    if check and done.returncode:
-        sys.exit(done.returncode if done.returncode > 0 else 128 - done.returncode)
-    return done
-
-
-def output(*words: str, **options: Any) -> str:
-    """Runs a command and returns its output."""
-    return call(*words, stdout=subprocess.PIPE, **options).stdout.rstrip("\n")
-
-
-def succeeds(*words: str, **options: Any) -> bool:
-    """Runs a command and returns whether it succeeded."""
-    return call(*words, check=False, **options).returncode == 0
-
-
 def call_pgbackrest(*words: str, check: bool = True, source: IO[bytes] | None = None) -> bool:
     """Like `call`, but repeats a command that the storage has throttled. Returns whether the command succeeded."""
     done = run_pgbackrest(*words, source=source, stdout=None, timeout=None)
     os.write(2, done.stderr)
     if check and done.returncode:
-        sys.exit(done.returncode if done.returncode > 0 else 128 - done.returncode)
+        sys.exit(shell_status(done.returncode))
     return done.returncode == 0
 
 

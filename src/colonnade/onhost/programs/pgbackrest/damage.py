@@ -6,8 +6,9 @@ A backup lists its bad files, but not the member that it was copied from. So eac
 from __future__ import annotations
 
 import subprocess
-import time
 
+from colonnade.onhost.lib.commands import output
+from colonnade.onhost.lib.polling import poll
 from colonnade.onhost.programs.pgbackrest.commands import log
 from colonnade.onhost.programs.pgbackrest.keeper import Settings
 
@@ -53,11 +54,9 @@ def confirm_damage(settings: Settings, files: list[str], source: str) -> set[str
     """Reports the files to all members, and waits for the likely source. Returns the members that have confirmed."""
     for member in settings["members"]:
         run_corruption(settings, "report", member["name"], *files[:REPORTED_FILES])
-    deadline = time.monotonic() + CONFIRMATION_SECONDS
-    marks = read_marks(settings)
-    while source not in marks and time.monotonic() < deadline:
-        time.sleep(1)
-        marks = read_marks(settings)
+    for _ in poll(CONFIRMATION_SECONDS, 1):
+        if source in (marks := read_marks(settings)):
+            break
     return {member for member, bad_files in marks.items() if member == source or bad_files.intersection(files)}
 
 
@@ -73,8 +72,7 @@ def read_marks(settings: Settings) -> dict[str, set[str]]:
 def run_corruption(settings: Settings, *arguments: str) -> str:
     """Runs the program that knows the corrupt members, and returns its output. If it fails, the backup goes on."""
     try:
-        done = subprocess.run([settings["corruption"], *arguments], stdout=subprocess.PIPE, text=True, timeout=60)
+        return output(settings["corruption"], *arguments, check=False, timeout=60)
     except (OSError, subprocess.TimeoutExpired) as error:
         log(f"<4>{error}")
         return ""
-    return done.stdout

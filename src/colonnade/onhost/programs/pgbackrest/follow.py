@@ -17,6 +17,7 @@ import sys
 import time
 from contextlib import suppress
 
+from colonnade.onhost.lib.commands import call, output, succeeds
 from colonnade.onhost.lib.files import flush, remove, rename, write_atomically
 from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.standby_paths import (
@@ -32,7 +33,7 @@ from colonnade.onhost.lib.standby_paths import (
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.lib.wal import history_name, parse_position, timeline_of
 from colonnade.onhost.programs.pgbackrest.alone import OwnData, require_no_patroni
-from colonnade.onhost.programs.pgbackrest.commands import call, log, output, pgbackrest_output, succeeds
+from colonnade.onhost.programs.pgbackrest.commands import log, pgbackrest_output
 from colonnade.onhost.programs.pgbackrest.replay import LIMITS, begin_program
 from colonnade.onhost.steps.kept_data import discard_kept, keep_data, kept_kind, put_back
 

@@ -15,10 +15,11 @@ import re
 import sys
 
 from colonnade.onhost.lib.answers import Document
+from colonnade.onhost.lib.commands import output
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.users import AS_POSTGRES
-from colonnade.onhost.programs.pgbackrest.commands import call_pgbackrest, output, pgbackrest_output, put_file
+from colonnade.onhost.programs.pgbackrest.commands import call_pgbackrest, pgbackrest_output, put_file
 from colonnade.onhost.programs.pgbackrest.keeper import UNREADABLE
 from colonnade.onhost.programs.pgbackrest.settings import FILE, Settings
 

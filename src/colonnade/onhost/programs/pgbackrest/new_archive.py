@@ -10,8 +10,9 @@ import json
 import os
 import sys
 
+from colonnade.onhost.lib.commands import call
 from colonnade.onhost.programs.pgbackrest.alone import OwnData, require_no_patroni
-from colonnade.onhost.programs.pgbackrest.commands import call, pgbackrest_output, refused_write
+from colonnade.onhost.programs.pgbackrest.commands import pgbackrest_output, refused_write
 from colonnade.onhost.programs.pgbackrest.replay import begin_program
 from colonnade.onhost.programs.pgbackrest.restore import PGBACKREST, change_identifier
 

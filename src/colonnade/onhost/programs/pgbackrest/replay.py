@@ -15,13 +15,14 @@ from collections.abc import Callable
 from contextlib import suppress
 
 from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import output
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 from colonnade.onhost.lib.repository import repeat_throttled
 from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.lib.standby_paths import STANDS_BY
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.lib.wal import format_position, number_of, parse_history, segment_at
-from colonnade.onhost.programs.pgbackrest.commands import failure_with_progress, log, output
+from colonnade.onhost.programs.pgbackrest.commands import failure_with_progress, log
 from colonnade.onhost.programs.pgbackrest.settings import FILE, Settings
 from colonnade.onhost.steps.choose_backup import Choice, choose_backup
 

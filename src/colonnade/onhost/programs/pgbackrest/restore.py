@@ -17,11 +17,12 @@ import sys
 import time
 from collections.abc import Iterable
 
+from colonnade.onhost.lib.commands import call, succeeds
 from colonnade.onhost.lib.files import remove
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.lib.wal import history_name, number_of, parse_position, segment_at
 from colonnade.onhost.programs.pgbackrest.alone import OwnData, require_no_patroni
-from colonnade.onhost.programs.pgbackrest.commands import call, log, refused_write, succeeds
+from colonnade.onhost.programs.pgbackrest.commands import log, refused_write
 from colonnade.onhost.programs.pgbackrest.replay import begin_program
 
 PGBACKREST = (*AS_POSTGRES, "pgbackrest")

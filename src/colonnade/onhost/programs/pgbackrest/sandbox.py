@@ -13,6 +13,7 @@ from subprocess import DEVNULL
 from typing import Any
 
 from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import call, output
 from colonnade.onhost.lib.copy_size import room_for_copy
 from colonnade.onhost.lib.files import exclusive
 from colonnade.onhost.lib.own_files import beside_launcher, launcher
@@ -21,7 +22,7 @@ from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.lib.slices import IN_BACKGROUND
 from colonnade.onhost.lib.transient_units import start_timer, unit_command
 from colonnade.onhost.lib.users import AS_POSTGRES
-from colonnade.onhost.programs.pgbackrest.commands import INTERRUPTED, call, output
+from colonnade.onhost.programs.pgbackrest.commands import INTERRUPTED
 from colonnade.onhost.programs.pgbackrest.replay import LIMITS, Replay, server_options
 from colonnade.onhost.programs.pgbackrest.settings import Settings
 

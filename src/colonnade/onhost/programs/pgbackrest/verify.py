@@ -9,11 +9,12 @@ from __future__ import annotations
 import os
 import time
 
+from colonnade.onhost.lib.commands import call
 from colonnade.onhost.lib.metrics import Sample, write_metrics
 from colonnade.onhost.lib.own_files import read_sql
 from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.users import AS_POSTGRES
-from colonnade.onhost.programs.pgbackrest.commands import INTERRUPTED, call, call_with_progress, log
+from colonnade.onhost.programs.pgbackrest.commands import INTERRUPTED, call_with_progress, log
 from colonnade.onhost.programs.pgbackrest.replay import begin_program
 from colonnade.onhost.programs.pgbackrest.sandbox import Copy
 

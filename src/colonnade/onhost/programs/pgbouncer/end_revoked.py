@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 
+from colonnade.onhost.lib.postgres_client import Client
+
 USERS = "/etc/pgbouncer/userlist.txt"
 SOCKETS = "/run/pgbouncer"
 PORT = 6432
@@ -12,19 +14,12 @@ ADMINISTRATOR = "pgbouncer"
 
 
 def main() -> None:
-    import psycopg2  # Here, because the component takes the constants above from this module.
-
     with open(USERS) as file:
         valid = {*users(file.read()), ADMINISTRATOR}
-    console = psycopg2.connect(host=SOCKETS, port=PORT, user=ADMINISTRATOR, dbname="pgbouncer")
-    console.autocommit = True
-    cursor = console.cursor()
-    cursor.execute("SHOW CLIENTS")
-    columns = [column[0] for column in cursor.description]
-    clients = [dict(zip(columns, row, strict=True)) for row in cursor.fetchall()]
-    for client in clients:
+    console = Client(host=SOCKETS, port=PORT, user=ADMINISTRATOR, dbname="pgbouncer")
+    for client in console.records("SHOW CLIENTS"):
         if client["user"] not in valid:
-            cursor.execute(f"KILL_CLIENT {int(client['id'])}")
+            console.execute(f"KILL_CLIENT {int(client['id'])}")
 
 
 def users(text: str) -> set[str]:

@@ -18,6 +18,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
+from colonnade.onhost.lib.postgres_client import Client, NoAnswer
+
 # Seconds for which PgBouncer keeps a server connection.
 LIFETIME = 600
 # PgBouncer's server_connect_timeout. The endpoints hold a login for less than that while there is no primary.
@@ -31,12 +33,8 @@ Server = dict[str, Any]
 
 
 def main() -> None:
-    import psycopg2  # Only servers have it.
-
+    console = Console(dbname="pgbouncer")
     try:
-        connection = psycopg2.connect(dbname="pgbouncer")
-        connection.autocommit = True
-        console = Console(connection.cursor())
         if sys.argv[1:] == ["--reload"]:
             reload(console)
         elif sys.argv[1:] == ["--reset"]:
@@ -44,7 +42,7 @@ def main() -> None:
                 console.set_lifetime(LIFETIME)
         else:
             reconnect(console, set(sys.argv[1:]), is_for_all=sys.stdin.readline(16) == "all\n")
-    except psycopg2.Error as error:
+    except NoAnswer as error:
         sys.exit(f"PgBouncer's console: {error}")
 
 
@@ -68,7 +66,7 @@ def reconnect(console: Console, replicas: set[str], *, is_for_all: bool) -> None
             if seconds > LOGIN_SECONDS:
                 waiting = set()
             for database in sorted(pending - waiting):
-                console.ask(f'RECONNECT "{database}"')
+                console.execute(f'RECONNECT "{database}"')
         # Until there is a primary, no transaction may begin on an old connection. The lifetime closes them, and spares
         # the login. Pools to replicas have a lifetime of their own.
         is_held = seconds > HELD_SECONDS and bool((slow & waiting) - replicas)
@@ -86,7 +84,7 @@ def reload(console: Console) -> None:
     while True:
         with console.without_new_logins():
             if not any(map(is_login, console.servers())) or time.monotonic() > deadline:
-                console.ask("RELOAD")
+                console.execute("RELOAD")
                 return
         time.sleep(POLL_SECONDS)
 
@@ -100,23 +98,15 @@ def pools(servers: Iterator[Server]) -> set[str]:
     return {server["database"] for server in servers}
 
 
-class Console:
+class Console(Client):
     """PgBouncer's console. PGHOST and PGPORT name its socket."""
-
-    def __init__(self, cursor: Any) -> None:
-        self.cursor = cursor
-
-    def ask(self, command: str) -> None:
-        self.cursor.execute(command)
 
     def servers(self) -> list[Server]:
         """Returns PgBouncer's server connections, from SHOW SERVERS."""
-        self.ask("SHOW SERVERS")
-        columns = [column.name for column in self.cursor.description]
-        return [dict(zip(columns, row, strict=True)) for row in self.cursor.fetchall()]
+        return self.records("SHOW SERVERS")
 
     def set_lifetime(self, seconds: int) -> None:
-        self.ask(f"SET server_lifetime = {seconds}")
+        self.execute(f"SET server_lifetime = {seconds}")
 
     @contextmanager
     def without_new_logins(self) -> Iterator[None]:
@@ -125,10 +115,10 @@ class Console:
         try:
             # Otherwise the first of two runs would lift the limit for both.
             fcntl.flock(folder, fcntl.LOCK_EX)
-            self.ask("SET max_db_connections = 1")
+            self.execute("SET max_db_connections = 1")
             try:
                 yield
             finally:
-                self.ask("SET max_db_connections = 0")
+                self.execute("SET max_db_connections = 0")
         finally:
             os.close(folder)

@@ -10,9 +10,10 @@ import socket
 import ssl
 import threading
 from contextlib import suppress
-from typing import Any, TypedDict
+from typing import TypedDict
 
 from colonnade.onhost.lib.own_files import read_settings, read_sql
+from colonnade.onhost.lib.postgres_client import Client, NoAnswer
 
 QUERY = read_sql(__name__, "position.sql")
 UNKNOWN = b"unknown\n"
@@ -67,9 +68,8 @@ class Database:
     """One connection for all clients. Those that wait together share the next query."""
 
     def __init__(self, sockets: str, query: str) -> None:
-        self._sockets, self._query = sockets, query
+        self._client, self._query = Client(host=sockets, application_name="colonnade-wal-position"), query
         self._lock = threading.Lock()
-        self._cursor: Any = None
         self._started = 0
         """Queries so far."""
         self._answer = UNKNOWN
@@ -90,26 +90,20 @@ class Database:
 
     def _ask(self) -> bytes:
         """Connects if needed and reads the position. Returns UNKNOWN after an error."""
-        import psycopg2  # Only servers have it.
-
         try:
-            if self._cursor is None:
-                connection = psycopg2.connect(host=self._sockets, application_name="colonnade-wal-position")
-                connection.autocommit = True
-                self._cursor = connection.cursor()
-                self._cursor.execute(self._query)
+            if not self._client.is_open:
+                self._client.execute(self._query)
             return self._read()
-        except psycopg2.Error:
-            # PostgreSQL is down, and its own log says why. The connection closes with its last reference.
-            self._cursor = None
+        except NoAnswer:
+            # PostgreSQL is down, and its own log says why.
             return UNKNOWN
 
     def _read(self) -> bytes:
         """Queries the position and formats it as a line. A primary first flushes WAL that may end inside a record."""
-        self._cursor.execute("EXECUTE wal_position")
-        if self._cursor.rowcount != 1:
+        cursor = self._client.execute("EXECUTE wal_position")
+        if cursor.rowcount != 1:
             return UNKNOWN
-        role, timeline, lsn, inserted = self._cursor.fetchone()
+        role, timeline, lsn, inserted = cursor.fetchone()
         if role == "primary" and may_end_inside_record(int(lsn), int(inserted)):
-            self._cursor.execute(FLUSH)
+            self._client.execute(FLUSH)
         return f"{role} {timeline} {lsn}\n".encode()

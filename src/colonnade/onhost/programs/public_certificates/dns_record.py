@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import os
 import sys
-import time
+from itertools import dropwhile
 from typing import TYPE_CHECKING
 from urllib.parse import quote
 
@@ -15,6 +15,7 @@ import dns.exception
 import dns.resolver
 
 from colonnade.onhost.lib.own_files import launcher, read_settings
+from colonnade.onhost.lib.polling import poll
 from colonnade.onhost.programs.public_certificates.settings import (
     DnsSettings,
 )
@@ -63,13 +64,12 @@ def zone_of(name: str) -> str:
 
 def wait_for_record(name: str, value: str) -> None:
     """Waits until each name server of the zone has the record: the CA may ask any of them."""
-    deadline = time.monotonic() + PATIENCE
-    for record in dns.resolver.resolve(zone_of(name), "NS"):
-        server = record.target.to_text()
-        while value not in texts(name, server):
-            if time.monotonic() > deadline:
-                raise TimeoutError(f"the name server {server} does not have the TXT record of {name}")
-            time.sleep(1)
+    servers = [record.target.to_text() for record in dns.resolver.resolve(zone_of(name), "NS")]
+    for _ in poll(PATIENCE, 1):
+        servers = list(dropwhile(lambda server: value in texts(name, server), servers))
+        if not servers:
+            return
+    raise TimeoutError(f"the name server {servers[0]} does not have the TXT record of {name}")
 
 
 def texts(name: str, server: str) -> set[str]:

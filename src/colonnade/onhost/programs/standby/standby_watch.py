@@ -17,6 +17,7 @@ from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.metrics import Sample, write_metrics
 from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.polling import wait_until
 from colonnade.onhost.lib.standby_paths import FOLLOWER, FOLLOWS, FROZEN, STANDS_BY, STATE
 from colonnade.onhost.lib.systemd import notify
 from colonnade.onhost.steps import takeover_record
@@ -54,9 +55,7 @@ class Settings(TypedDict):
 
 def main(path: str) -> None:
     settings: Settings = read_settings(path)
-    deadline = time.monotonic() + AT_BOOT
-    while not obey_bucket(settings) and not os.path.exists(STANDS_BY) and time.monotonic() < deadline:
-        time.sleep(1)
+    wait_until(lambda: obey_bucket(settings) or os.path.exists(STANDS_BY), AT_BOOT, 1)
     # Lets systemd start the units that have waited for the first look.
     notify()
     looked = time.monotonic()

@@ -6,14 +6,13 @@ pg_stat_statements has only sums. Without SINCE this program runs on, and saves 
 from __future__ import annotations
 
 import json
-import subprocess
-import sys
 import time
 from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
+from colonnade.onhost.lib.commands import output
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.own_files import read_sql
 from colonnade.onhost.lib.postgres import psql
@@ -63,10 +62,7 @@ def report(folder: str, since: str, database: str = "") -> None:
 
 def read_counters(*, with_texts: bool) -> Counters:
     command = psql("-v", "ON_ERROR_STOP=1", "-v", f"with_texts={with_texts}")
-    done = subprocess.run(command, input=COUNTERS.encode(), stdout=subprocess.PIPE)
-    if done.returncode:
-        sys.exit(done.returncode)
-    return dict(json.loads(done.stdout))
+    return dict(json.loads(output(*command, input=COUNTERS)))
 
 
 def obsolete(moments: Iterable[int], now: int) -> list[int]:

@@ -8,10 +8,11 @@ import secrets
 import shlex
 import subprocess
 import sys
-from typing import Any, TypedDict
+from typing import TypedDict
 
 from colonnade.onhost.lib.answers import Document
 from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.postgres_client import Client
 
 PLACES = {"postgres": "the database", "s3": "a bucket"}
 
@@ -25,14 +26,13 @@ class Settings(TypedDict):
 
 
 def main(path: str) -> None:
-    import psycopg2  # Here, because this computer's own Python may not have it.
-
     settings: Settings = read_settings(path)
-    cursor = psycopg2.connect(settings["metadata"]).cursor()
+    client = Client(settings["metadata"])
+    client.execute("BEGIN")
     # The app servers begin together, and two would make the same tables. Held until this program ends.
-    cursor.execute("SELECT pg_advisory_xact_lock(20)")
+    client.execute("SELECT pg_advisory_xact_lock(20)")
     # In a bucket the name is a folder: a site that is built anew must not write into the old one's.
-    volume = present_volume(cursor) or {"Name": f"uploads-{secrets.token_hex(4)}", "Storage": settings["storage"]}
+    volume = present_volume(client) or {"Name": f"uploads-{secrets.token_hex(4)}", "Storage": settings["storage"]}
     if volume["Storage"] != settings["storage"]:
         sys.exit(
             f"the uploaded files are in {PLACES[volume['Storage']]} and stay there: change uploads in the spec back"
@@ -42,13 +42,11 @@ def main(path: str) -> None:
     subprocess.run([*words, settings["metadata"], volume["Name"]], env=environment(settings["keys"]), check=True)
 
 
-def present_volume(cursor: Any) -> Document | None:
+def present_volume(client: Client) -> Document | None:
     """Returns JuiceFS's settings from the database, or None if the file system was never formatted."""
-    cursor.execute("SELECT to_regclass('jfs_setting')")
-    if cursor.fetchone()[0] is None:
+    if client.execute("SELECT to_regclass('jfs_setting')").fetchone()[0] is None:
         return None
-    cursor.execute("SELECT value FROM jfs_setting WHERE name = 'format'")
-    row = cursor.fetchone()
+    row = client.execute("SELECT value FROM jfs_setting WHERE name = 'format'").fetchone()
     return json.loads(row[0]) if row else None
 
 
