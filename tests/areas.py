@@ -214,7 +214,7 @@ AREAS = {
         Cost(8, 3.4),
         _in("daemons", "valkey lost_clients") + _in("lab/extensions", "extensions valkey"),
         "components/databases components/shared/postgres/extensions components/valkey/files */patch/extensions "
-        "onhost/programs/valkey onhost/lib/valkey onhost/steps/cache_hand_over onhost/programs/patroni/lost_clients",
+        "onhost/programs/valkey onhost/lib/valkey onhost/steps/cache_hand_over onhost/programs/databases/lost_clients",
     ),
     "failover": Area(
         Cost(10, 8.1),

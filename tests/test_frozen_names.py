@@ -51,7 +51,7 @@ UNITS = {
         colonnade-canary.service colonnade-access-log.timer colonnade-reserved-blocks.service
         colonnade-undrain.service colonnade-heal.service colonnade-access-log-sync.service
         colonnade-live-record-watch.service colonnade-hung-worker-watch.service
-        colonnade-corruption.service colonnade-lost-client-watch.service colonnade-ballast.timer
+        colonnade-corruption.service colonnade-ballast.timer
         colonnade-statements.service colonnade-events.service colonnade-cache-guard@web.service
         colonnade-analyze.timer
         colonnade-scheduled-job-metrics@web.timer colonnade-standby.service colonnade-custom-domains.service""",

@@ -2,7 +2,7 @@
 
 import pytest
 
-from colonnade.onhost.programs.patroni.lost_clients import Pings, Stalled, parse_stalled
+from colonnade.onhost.programs.databases.lost_clients import Pings, Stalled, parse_stalled
 
 SILENCE = 10
 ADDRESS = "10.0.0.7"

@@ -2,7 +2,8 @@
 
 import pytest
 
-from colonnade.components.patroni.guards import LOST_CLIENTS
+from colonnade.components.databases.session_watch import PROGRAM, resources
+from colonnade.model.resources import File
 from tests.daemons import servers
 from tests.daemons.servers import AS_POSTGRES
 from tests.lab.waiting import until
@@ -24,7 +25,8 @@ HOLDERS = "SELECT host(client_addr) FROM pg_locks JOIN pg_stat_activity USING (p
 
 
 def test_the_locks_of_a_lost_server_end_and_a_slow_reader_keeps_its_session(root, tmp_path):
-    with servers.containers(root, servers.designed_site(tmp_path, "abc")) as started:
+    design = servers.designed_site(tmp_path, "abc")
+    with servers.containers(root, design) as started:
         server, programs = started["a"], f"{AS_POSTGRES} /usr/lib/postgresql/17/bin"
         server.run(f"install -d -o postgres /run/postgresql /run/data; {programs}/initdb -N /run/data")
         server.run("echo host all all all trust >>/run/data/pg_hba.conf")
@@ -33,7 +35,10 @@ def test_the_locks_of_a_lost_server_end_and_a_slow_reader_keeps_its_session(root
         server.run("nft 'add table ip cut; add chain ip cut input { type filter hook input priority 0; }'")
         server.run(f"nft add rule ip cut input ip daddr {WITHOUT_PING} ip protocol 1 drop")
         server.write("/run/client.py", CLIENT)
-        server.start("watch", f"{AS_POSTGRES} {LOST_CLIENTS}")
+        for file in resources(design.layout):
+            if isinstance(file, File):
+                server.run(f"install -D /dev/stdin {file.path}", file.data)
+        server.start("watch", f"{AS_POSTGRES} {PROGRAM}")
         for address in (HEALTHY, WITHOUT_PING, LOST):
             server.run(f"ip addr add {address} dev lo")
             for query in (TALKS, FLOODS):

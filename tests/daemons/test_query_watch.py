@@ -9,11 +9,13 @@ from pathlib import Path
 
 import pytest
 
-from colonnade.components.databases.query_watch import PROGRAM, resources
+from colonnade.components.databases.readers import reader_resources, readers_sql
+from colonnade.components.databases.session_watch import PROGRAM, resources
 from colonnade.components.local_proxy import MAKE_POOLS_FOLDER
 from colonnade.components.pgbouncer import CONFIG
 from colonnade.components.shared.postgres.clients import POOLS_SOCKET, REPLICA_PORT, app_logins
 from colonnade.components.shared.postgres.psql import with_values
+from colonnade.components.shared.postgres.readers import readers_of
 from colonnade.model.resources import File
 from colonnade.model.scripts import sql_script
 from tests.daemons.database import database
@@ -23,9 +25,11 @@ from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
 LIMITED = 'path = ".", wsgi = "shop:app", timeout = 2'
+KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl"
 APPS = f"""
 apps.pooled = {{ {LIMITED}, prefix = "/pooled", database.pool = "transaction" }}
 apps.plain = {{ {LIMITED}, prefix = "/plain" }}
+apps.read = {{ {LIMITED}, prefix = "/read", database.readers.bi = {{ ssh_key = "{KEY}", limit = 1 }} }}
 """
 LOCKS = "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND granted"
 ENDED = "terminating connection"
@@ -40,11 +44,12 @@ def layout(tmp_path_factory):
 def server(root, layout, tmp_path_factory) -> Iterator[Container]:
     with database(root, tmp_path_factory.mktemp("site"), "a", APPS) as running:
         (primary,) = running.await_whole()
-        for app in ("pooled", "plain", "web"):
+        for app in ("pooled", "plain", "read", "web"):
             add_app(primary, app)
-        for file in resources(layout):
+        for file in (*resources(layout), *reader_resources(layout.site)):
             if isinstance(file, File):
                 primary.run(f"install -D /dev/stdin {file.path}", file.data)
+        primary.run(f"{AS_POSTGRES} psql -X -v ON_ERROR_STOP=1", readers_sql(layout.site).encode())
         primary.write("/run/inside.py", Path(__file__).with_name("inside_pool.py").read_text())
         primary.run(f"install -d -o pgbouncer /run/pgbouncer; {MAKE_POOLS_FOLDER}")
         listeners = f"{primary.address} {REPLICA_PORT} {POOLS_SOCKET}"
@@ -96,6 +101,22 @@ def test_only_the_overdue_work_of_workers_that_blocks_another_ends(server, layou
 def test_overdue_work_that_harms_nobody_goes_on(server, layout, app):
     work = ("BEGIN", "SELECT pg_sleep(4)", r"\! sleep 4", "SELECT 'whole'")
     assert server.run(psql(layout, app, f"colonnade-{app}@1", *work)).strip() == "whole"
+
+
+def test_a_reader_gets_new_tables_and_cannot_lift_its_limit(server, layout):
+    (reader,) = readers_of(layout.site)
+    server.run(psql(layout, "read", "", "CREATE TABLE later ()"))
+    may_read = f"SELECT has_table_privilege('{reader.role}', 'later', 'SELECT')"
+    until(lambda: server.run(psql(layout, "read", "", may_read)) == "t", "the reader gets no right")
+    # On a site, a reader comes through the local proxy.
+    server.run(f"sed -i '1i local read {reader.role} trust' {server.sql('SHOW hba_file')}")
+    server.sql("SELECT pg_reload_conf()")
+    login = f"psql -AtXq -U {reader.role} -d read"
+    until(lambda: server.succeeds(f"{login} -c SELECT"), "the reader cannot log in")
+    done = server.attempt(f"{login} -c 'SET statement_timeout = 0' -c 'SELECT pg_sleep(100)'")
+    assert ENDED in done.stderr.decode()
+    line = f"ended a session of {reader.role}: its transaction has passed its limit"
+    until(lambda: line in server.log("watch"), "the watch gives no reason")
 
 
 def test_connections_are_freed_only_when_none_is_left(server, layout):

@@ -6,7 +6,7 @@ import shlex
 
 import pytest
 
-from colonnade.components.databases.query_watch import PROGRAM, resources
+from colonnade.components.databases.session_watch import PROGRAM, resources
 from colonnade.model.resources import File
 from colonnade.onhost.lib.sessions import ending_sessions
 from tests.daemons.servers import AS_POSTGRES, containers, designed_site

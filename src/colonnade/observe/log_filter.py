@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from colonnade.components.databases.api import QUERY_WATCH
+from colonnade.components.databases.api import SESSION_WATCH
 from colonnade.errors import Exit, UserError
 from colonnade.model.design import Design
 from colonnade.model.site import Role, Server
@@ -71,4 +71,4 @@ def _ended_query_readers(design: Design, server: Server, selection: Selection) -
     is_watched = any(app.name == selection.app and app.limit_requests for app in design.layout.site.apps)
     if not is_watched or not server.has(Role.DB):
         return []
-    return [f"{journal_reader([QUERY_WATCH])} {APP_FIELD}={selection.app}"]
+    return [f"{journal_reader([SESSION_WATCH])} {APP_FIELD}={selection.app}"]

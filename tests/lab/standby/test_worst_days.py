@@ -59,7 +59,7 @@ def test_a_planned_takeover_lets_jobs_finish_and_ends_with_a_visit(pair):
     with reading(pair.lab, "bi", "s1", STANDBY) as reader:
         assert visitor.written.keys() <= set(reader.ask("TABLE keys").split())
         assert "permission denied" in reader.ask("TABLE migrations")
-    assert on(pair.lab, "s1", "systemctl is-active colonnade-readers") == "active\n"
+    assert on(pair.lab, "s1", "systemctl is-active colonnade-overdue-query-watch") == "active\n"
 
 
 def archive_segment(pair):

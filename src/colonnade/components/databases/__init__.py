@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from colonnade.components.databases import query_watch
+from colonnade.components.databases import session_watch
 from colonnade.components.databases.alerts import alerts
 from colonnade.components.databases.analyze import analyze_resources
 from colonnade.components.databases.readers import reader_resources
@@ -34,13 +34,13 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield Directory(FOLDER)
     yield File(EXTENSIONS, script("databases", "extensions.sql"))
     yield from reader_resources(layout.site)
+    yield from session_watch.resources(layout)
     yield File(SQL, roles_sql(layout), mode=0o600, secret=True)
     yield from python_program(READ_DUMP, "databases.read_dump")
     yield File(f"{APPLY}.json", json_settings(Settings(roles=SQL, sockets=SOCKETS)))
     yield from python_program(APPLY, "databases.apply_roles")
     yield Task("roles and databases", APPLY, on=(SQL, APPLY), needs_primary=True)
     yield from analyze_resources()
-    yield from query_watch.resources(layout)
 
 
 COMPONENT = Component(

@@ -1,22 +1,19 @@
-"""Readers in PostgreSQL: their roles, and a unit that keeps their rights and limits. See docs/design/readers.md."""
+"""Readers in PostgreSQL: their roles, and the SQL that keeps their rights and limits. See docs/design/readers.md."""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Iterator
 
-from colonnade.components.shared.postgres.paths import SOCKETS
 from colonnade.components.shared.postgres.readers import TUNNEL_ROLE, has_replicas, readers_of, reading_roles
 from colonnade.components.shared.programs import script
 from colonnade.components.shared.rendering import render
-from colonnade.model.resources import File, Resource, Unit
+from colonnade.model.resources import File, Resource
 from colonnade.model.site import Site
 
 ROLES = "/etc/colonnade/databases/readers.sql"
 GRANTS = "/etc/colonnade/databases/grant-readers.sql"
 WATCH = "/etc/colonnade/databases/watch-readers.sql"
-UNIT = "colonnade-readers.service"
-UNIT_FILE = f"/etc/systemd/system/{UNIT}"
 
 
 def readers_sql(site: Site) -> str:
@@ -42,6 +39,3 @@ def reader_resources(site: Site) -> Iterator[Resource]:
     watch = render("databases", WATCH, readers=readers, has_replicas=has_replicas(site), grants=_grants_sql(site))
     yield File(GRANTS, script("databases", "grant-readers.sql"))
     yield File(WATCH, watch)
-    yield File(UNIT_FILE, render("databases", UNIT_FILE, sockets=SOCKETS, watch=WATCH))
-    # A round that has begun would grant the former tables once more.
-    yield Unit(UNIT, restart_on=(UNIT_FILE, WATCH), interrupts=False)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from colonnade.components.app.api import claim_properties, command_unit, run_now
-from colonnade.components.databases.api import QUERY_WATCH
+from colonnade.components.databases.api import SESSION_WATCH
 from colonnade.components.deploy_keys.grant import LABEL, NUMBER, metrics_scripts
 from colonnade.components.haproxy.api import RECENT
 from colonnade.components.local_proxy.api import NAME as LOCAL_PROXY
@@ -60,5 +60,5 @@ def _readers(server: Server, app: App) -> dict[str, Sequence[str]]:
     if server.has(Role.LB):
         readers[logs.RECENT] = ["/bin/sh", "-c", RECENT]
     if server.has(Role.DB):
-        readers[logs.QUERIES] = [f"--unit={QUERY_WATCH}", f"{APP_FIELD}={app.name}"]
+        readers[logs.QUERIES] = [f"--unit={SESSION_WATCH}", f"{APP_FIELD}={app.name}"]
     return readers

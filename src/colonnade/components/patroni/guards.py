@@ -1,4 +1,4 @@
-"""Failures that Patroni detects late or never: a lost or frozen primary, a stuck replica, a lost client."""
+"""Failures that Patroni detects late or never: a lost or frozen primary, or a stuck replica."""
 
 from __future__ import annotations
 
@@ -6,7 +6,6 @@ from collections.abc import Iterable
 
 from colonnade.components.patroni.configuration import CONFIG, DYNAMIC, ETCD_PORT, rest_url
 from colonnade.components.pgbackrest.api import STANZA, repositories
-from colonnade.components.shared import timeouts
 from colonnade.components.shared.postgres.options import PatroniOptions, has_fast_failover
 from colonnade.components.shared.postgres.paths import SOCKETS
 from colonnade.components.shared.programs import python_daemon
@@ -16,18 +15,16 @@ from colonnade.model.resources import File, Package, Resource, Unit
 from colonnade.model.site import Role, Server, host_port
 from colonnade.onhost.lib.etcd import Access
 from colonnade.onhost.lib.patroni import ClusterSettings
-from colonnade.onhost.programs.patroni import failover, hang_detector, lost_clients, member
+from colonnade.onhost.programs.patroni import failover, hang_detector, member
 
 FAILOVER = "/etc/colonnade/patroni/failover"
 HANG_DETECTOR = "/etc/colonnade/patroni/canary"
 HEAL = "/etc/colonnade/patroni/heal"
 COPY_ANEW = "/etc/colonnade/patroni/copy-anew"
-LOST_CLIENTS = "/etc/colonnade/patroni/lost-clients"
 UNITS = "/etc/systemd/system"
 HANG_DETECTOR_SERVICE = "colonnade-canary.service"
 FAILOVER_SERVICE = "colonnade-failover.service"
 HEAL_SERVICE = "colonnade-heal.service"
-LOST_CLIENTS_SERVICE = "colonnade-lost-client-watch.service"
 BOOT_SERVICE = "colonnade-failover-boot.service"
 
 
@@ -40,8 +37,6 @@ def guards(layout: Layout, server: Server) -> Iterable[Resource]:
         yield from _heal(layout, server)
     if FAILOVER_SERVICE in guard_units(layout):
         yield from _failover(layout, server)
-    if not layout.site.has_one_server:
-        yield from _lost_clients(layout)
 
 
 def guard_units(layout: Layout) -> tuple[str, ...]:
@@ -126,14 +121,6 @@ def _failover(layout: Layout, server: Server) -> Iterable[Resource]:
     }
     *files, unit = python_daemon(FAILOVER, "patroni.failover", settings, _unit_file(FAILOVER_SERVICE))
     return (*files, _unit_file(BOOT_SERVICE), Unit(BOOT_SERVICE), unit)
-
-
-def _lost_clients(layout: Layout) -> Iterable[Resource]:
-    """Yields the resources of the daemon that ends the sessions of lost clients."""
-    silence = timeouts.KEEPALIVE_IDLE + timeouts.KEEPALIVE_INTERVAL * timeouts.KEEPALIVE_PROBES
-    settings: lost_clients.Settings = {"data": layout.postgres.data, "silence": silence}
-    yield Package("iputils-ping")
-    yield from python_daemon(LOST_CLIENTS, "patroni.lost_clients", settings, _unit_file(LOST_CLIENTS_SERVICE))
 
 
 def _unit_file(service: str) -> File:

@@ -47,14 +47,20 @@ def python_program(path: str, program: str, crash_status: int = 1) -> tuple[Arch
 
 
 def python_daemon(
-    path: str, program: str, settings: Mapping[str, object], unit_file: File, *, rereads_settings: bool = False
+    path: str,
+    program: str,
+    settings: Mapping[str, object],
+    unit_file: File,
+    *,
+    rereads_settings: bool = False,
+    restart_on: Iterable[str] = (),
 ) -> Iterable[Resource]:
     """Yields a program, its settings, and its unit. A change restarts the unit, which interrupts no service."""
     read_once = (path, unit_file.path) if rereads_settings else (path, f"{path}.json", unit_file.path)
     yield File(f"{path}.json", json_settings(settings))
     yield from python_program(path, program)
     yield unit_file
-    yield Unit(unit_file.path.rpartition("/")[2], restart_on=read_once, interrupts=False)
+    yield Unit(unit_file.path.rpartition("/")[2], restart_on=(*read_once, *restart_on), interrupts=False)
 
 
 def launched(path: str, module: str, files: Mapping[str, str], crash_status: int = 1) -> tuple[Archive, File]:

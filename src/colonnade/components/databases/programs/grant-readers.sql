@@ -11,7 +11,7 @@ DECLARE
     readable oid[];
     change text;
 BEGIN
-    -- `apply` and the unit colonnade-readers may run this at once, and two GRANTs on one table fail.
+    -- `apply` and the watch of sessions may run this at once, and two GRANTs on one table fail.
     PERFORM pg_advisory_xact_lock(hashtext('colonnade.readers'), 0);
 
     -- With these functions any role can write, or block the app, without a right to a table.

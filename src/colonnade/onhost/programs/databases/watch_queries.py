@@ -9,7 +9,6 @@ import time
 from typing import TypedDict
 
 from colonnade.onhost.lib.journal import log_app_error
-from colonnade.onhost.lib.own_files import read_settings
 from colonnade.onhost.lib.postgres_client import Client, NoAnswer
 from colonnade.onhost.programs.databases.app_connections import (
     end_connection,
@@ -27,18 +26,13 @@ class Limits(TypedDict):
     timeout: int
 
 
-class Settings(TypedDict):
-    sockets: str
-    apps: list[Limits]
-
-
-def main() -> None:
-    settings: Settings = read_settings()
+def watch_queries(sockets: str, apps: list[Limits]) -> None:
+    """Ends the harmful connections of all apps, in an endless loop."""
     last_error = ""
     while True:
         try:
-            with open_client({"host": settings["sockets"]}, "-c pg_stat_statements.track=none") as client:
-                watch(client, settings["apps"])
+            with open_client({"host": sockets}, "-c pg_stat_statements.track=none") as client:
+                watch(client, apps)
         except NoAnswer as error:
             if str(error) != last_error:
                 print(f"waiting for PostgreSQL: {error}", flush=True)
@@ -47,7 +41,7 @@ def main() -> None:
 
 
 def watch(client: Client, apps: list[Limits]) -> None:
-    """Ends the harmful connections of all apps, in an endless loop."""
+    """Looks once a second, until the connection fails."""
     while True:
         for limits in apps:
             end_harmful(client, limits["app"], limits["timeout"])

@@ -1,7 +1,7 @@
-"""Ends the sessions of a lost server, so that their locks end. Runs on each database server.
+"""Ends the sessions of a lost server, so that their locks end.
 
 TCP's keepalives do that only for a quiet connection. With unacknowledged data, the kernel tries for 100 s or more.
-`tcp_user_timeout` would also end a healthy client that does not read, so this program asks the client's server.
+`tcp_user_timeout` would also end a healthy client that does not read, so this rule asks the client's server.
 """
 
 from __future__ import annotations
@@ -12,10 +12,9 @@ import subprocess
 import time
 from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
-from typing import NamedTuple, TypedDict
+from typing import NamedTuple
 
 from colonnade.onhost.lib.commands import output_of
-from colonnade.onhost.lib.own_files import read_settings
 from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.sessions import ending_sessions
 from colonnade.onhost.lib.systemd import warn
@@ -24,12 +23,6 @@ from colonnade.onhost.lib.systemd import warn
 INTERVAL, COMMAND = 2, 20
 # Packets in a row that the client's kernel has not acknowledged.
 UNANSWERED = 3
-
-
-class Settings(TypedDict):
-    data: str
-    silence: float
-    """Seconds after which a client counts as lost, as for keepalives."""
 
 
 class Stalled(NamedTuple):
@@ -68,16 +61,16 @@ class Pings:
         return connection.address in self.ever_answered and now - self.silent_since[connection.address] >= silence
 
 
-def main() -> None:
-    settings: Settings = read_settings()
+def watch_clients(data: str, silence: float) -> None:
+    """Ends the sessions of servers that have been lost for `silence` seconds, in an endless loop."""
     pings = Pings()
     while True:
         time.sleep(INTERVAL)
-        is_replica = os.path.exists(f"{settings['data']}/standby.signal")
+        is_replica = os.path.exists(f"{data}/standby.signal")
         stalled = [] if is_replica else parse_stalled(sockets("--info", "--options"))
         addresses, now = {connection.address for connection in stalled}, time.monotonic()
         pings.record(addresses, answering(addresses), now)
-        end_sessions({connection.peer for connection in stalled if pings.is_lost(connection, settings["silence"], now)})
+        end_sessions({connection.peer for connection in stalled if pings.is_lost(connection, silence, now)})
 
 
 def sockets(*options: str) -> list[str]:
