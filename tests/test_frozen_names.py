@@ -27,7 +27,6 @@ from colonnade.onhost.steps.candidates import LEASES
 from colonnade.onhost.steps.change_number import number_path
 from colonnade.onhost.steps.workers import worker_units
 from colonnade.operations.opening.closing_notes import note_path
-from colonnade.operations.patch.marks import BEGUN
 from tests.sites import VAULT, design_of, file_of, with_every_alert
 
 # Why, and the names.
@@ -134,7 +133,7 @@ STATE = (
     (LEASES, "/var/lib/colonnade-leases", "A drain that was meant for minutes never ends."),
     (events.FOLDER, "/var/lib/colonnade-events", "`events` lists no earlier command."),
     (ssh_keys.OPERATOR_KEYS, "/etc/colonnade/operators", "The apply locks out the operators who have only this key."),
-    (BEGUN, "/var/lib/colonnade-patch", "An interrupted patch leaves its server drained."),
+    (recovery.UNFINISHED_PATCH, "/var/lib/colonnade-patch", "An interrupted patch leaves its server drained."),
     (metrics.FOLDER, "/var/lib/colonnade-metrics", "Alerts about backups and patches fall silent."),
     (discover()["haproxy"].state_files[0], "/var/lib/colonnade-drained/edge", "Drained web servers get traffic."),
     (discover()["haproxy"].state_files[1], "/var/lib/colonnade-drained/maintenance", "Maintenance ends by itself."),

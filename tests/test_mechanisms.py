@@ -224,8 +224,6 @@ BRANCHING_SCRIPTS = {
     "old-copies": "only reads",
     "read-dump": "its variables choose a pipeline",
     "rehearse-app": "a fixed sequence, and a wait",
-    "unfinished": "prints marks, and runs each lease",
-    "unfinished-changes": "only reads",
 }
 
 
@@ -265,6 +263,13 @@ def test_one_module_writes_the_command_line_of_psql():
     }
     scripts = (path for path in SOURCE.rglob("*") if path.suffix in (".sh", ".j2"))
     assert files_with(r"(?m)^[^#\n]*\bpsql -(?!\w*X)", scripts) == set()
+
+
+def test_no_script_prints_the_marks_of_unfinished_work():
+    """`read_marks` returns them as data."""
+    assert files_with(r"unfinished-|deploy\.json", SOURCE.rglob("*.sh")) == {
+        "operations/standby/scripts/forget-releases.sh"
+    }
 
 
 def test_one_module_uses_psycopg2():

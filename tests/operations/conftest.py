@@ -8,6 +8,7 @@ import pytest
 
 from colonnade.cli.main import build
 from colonnade.model.verbs import VERBS
+from colonnade.onhost.steps import lock, release_state
 from colonnade.operations.deploy.visitor_log import VisitorLog
 from colonnade.operations.opening import opening
 from colonnade.remote.connection import Remote, Result
@@ -33,6 +34,22 @@ class Steps:
             return call(*arguments)
 
         self.monkeypatch.setattr(owner, name, call_later if iscoroutinefunction(getattr(owner, name)) else call)
+
+    def answer_marks(self, module, root_of):
+        """Runs the module's steps for marks in this process. `root_of` returns the folder that is a server's `/`."""
+
+        async def ask(remote, step, *arguments):
+            def moved(value):
+                if isinstance(value, dict):
+                    return {moved(path): kind for path, kind in value.items()}
+                return f"{root_of(remote.server.name)}{value}" if str(value).startswith("/") else value
+
+            with self.monkeypatch.context() as patch:
+                for owner, name in ((release_state, "ROOT"), (release_state, "LOCK"), (lock, "PATH")):
+                    patch.setattr(owner, name, moved(getattr(owner, name)))
+                return step(*map(moved, arguments))
+
+        self.monkeypatch.setattr(module, "ask", ask)
 
     def around(self, owner, name, value=None):
         """Replaces an asynchronous context manager."""

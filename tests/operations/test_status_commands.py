@@ -36,11 +36,14 @@ def fleet(monkeypatch):
     """A site in maintenance, whose servers are all drained, and whose restart is unfinished."""
     monkeypatch.setattr(drains, "READ_MAINTENANCE", f"echo maintenance {APP}")
     monkeypatch.setattr(drains, "drained_by_operator", lambda drain: "true")
-    monkeypatch.setattr(unfinished_changes, "READ", f"echo {APP} change restart")
+    apps = {APP: {"is_attended": False, "intent": {}, "live_number": 0, "changes": ["restart"]}}
+    monkeypatch.setattr(
+        unfinished_changes, "ask", AsyncMock(return_value={"operations": [], "holder": "", "apps": apps})
+    )
     return Fleet({server.name: Shell(server) for server in LAYOUT.site.servers})
 
 
-def test_status_reads_all_three_with_one_command_on_each_server(fleet, monkeypatch):
+def test_status_reads_drains_and_maintenance_with_one_command_and_marks_with_one_step(fleet, monkeypatch):
     session = SimpleNamespace(layout=lambda: LAYOUT, site=LAYOUT.site, loaded=SimpleNamespace(is_lab=False))
     session.visitor_cas, session.vault = None, VAULT
     monkeypatch.setattr(status, "run_probes", AsyncMock(return_value=all_well(LAYOUT.site)))
@@ -49,6 +52,8 @@ def test_status_reads_all_three_with_one_command_on_each_server(fleet, monkeypat
     assert seen.planned.maintenance == (APP,) and ("app", "app2") in seen.planned.drained
     assert "is unfinished: colonnade restart" in seen.reasons[-1]
     assert max(len(shell.scripts) for shell in fleet.remotes.values()) == 1
+    asked = [call.args[0].server.name for call in unfinished_changes.ask.await_args_list]
+    assert sorted(asked) == ["app1", "app2", "web1", "web2"]
 
 
 def test_only_load_balancers_are_asked_for_maintenance(fleet):

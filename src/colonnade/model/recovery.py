@@ -18,5 +18,8 @@ STALE_CACHE = "/etc/colonnade/stale-cache"
 """With `-of-APP`, on database servers from the loss of commits until that app's Valkey has been cleared."""
 UNFINISHED_RECOVERY = "/etc/systemd/system/patroni.service.d/90-unfinished-recovery.conf"
 """On database servers while `recover` promotes one of them. With it, Patroni does not start."""
+UNFINISHED_PATCH = "/var/lib/colonnade-patch"
+"""On a server from the beginning of its patch until it has succeeded."""
+
 MARKERS = (FIRST_CACHE, HAS_DATABASE, LOST, ONLY_SERVER, STANDS_BY, TAKEOVER)
 """What an apply looks for."""

@@ -29,9 +29,9 @@ from colonnade.observe.stuck_work import with_stuck_work
 from colonnade.observe.visitors import WINDOW, Visitors, ignored_path, judge_visitors
 from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.visitor_results import Results, read_results
-from colonnade.operations.opening.unfinished import Unfinished, read_abandoned
+from colonnade.operations.opening.unfinished import Unfinished, abandoned
 from colonnade.operations.session import Session
-from colonnade.operations.status import read_site_status
+from colonnade.operations.status import read_status_and_marks
 from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
@@ -53,8 +53,8 @@ class StatusReport:
 
 
 async def read_status_report(session: Session, fleet: Fleet) -> StatusReport:
-    report, unfinished = await asyncio.gather(_read_health(session, fleet), read_abandoned(session, fleet))
-    return beginning_with(report, unfinished)
+    status, marks = await read_status_and_marks(session, fleet, marked=fleet)
+    return beginning_with(await _read_health(session, fleet, status), abandoned(session, marks))
 
 
 def beginning_with(report: StatusReport, unfinished: list[Unfinished]) -> StatusReport:
@@ -69,8 +69,8 @@ def beginning_with(report: StatusReport, unfinished: list[Unfinished]) -> Status
     return replace(report, status=replace(status, reasons=reasons), unfinished=tuple(unfinished))
 
 
-async def _read_health(session: Session, fleet: Fleet) -> StatusReport:
-    site, status = session.site, await read_site_status(session, fleet)
+async def _read_health(session: Session, fleet: Fleet, status: SiteStatus) -> StatusReport:
+    site = session.site
     results, alerts = await asyncio.gather(
         _ask_role(site, fleet, status, Role.WEB, partial(_read_results, site)),
         _ask_role(site, fleet, status, Role.MONITOR, partial(_read_alerts, session.layout())),

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import re
 import shlex
-import subprocess
 from dataclasses import dataclass, replace
 from functools import cache
 from itertools import count
@@ -20,10 +19,9 @@ from colonnade.operations.deploy import health_gate, process_gate
 from colonnade.operations.deploy.health_gate import HealthGate
 from colonnade.operations.deploy.key_servers import KeyServers
 from colonnade.operations.deploy.restart import _restart_process
-from colonnade.remote.connection import Result
 from colonnade.remote.fleet import Fleet
 from tests.operations.deploy.bench import Bench
-from tests.operations.deploy.fleet import world
+from tests.operations.deploy.fleet import FakeRemote, world
 from tests.operations.deploy.test_deploy_key import Guarded
 from tests.sites import VAULT, example
 
@@ -42,20 +40,11 @@ def layout_of(servers: int, app):
     return lay_out(replace(site, servers=chosen, apps=(app,)), VAULT, {})
 
 
-@dataclass
-class Shell:
-    """A server as `status` reads it: the real script, on the server's folder."""
+class Watched(FakeRemote):
+    """A server as `status` reads it, which is no step of a command."""
 
-    machine: object
-
-    @property
-    def server(self):
-        return self.machine.server
-
-    async def run(self, words):
-        folder = self.machine.folder
-        words = re.sub("(?m)^LOCK=.*", f"LOCK={folder}/lock", re.sub("(?m)^APPS=.*", f"APPS={folder}", words))
-        return Result(0, subprocess.check_output(["/bin/sh", "-c", words]), b"")  # noqa: ASYNC221
+    def answer(self, call, tar):
+        return self.act(call, tar)
 
 
 @dataclass
@@ -80,7 +69,7 @@ class Site(Bench):
 
     def unfinished(self) -> list[str]:
         """Returns the commands that `status`, `plan` and `doctor` name."""
-        fleet = Fleet({name: Shell(machine) for name, machine in self.world.machines.items()})
+        fleet = Fleet({name: Watched(own.server, own, self.world) for name, own in self.world.machines.items()})
         return [own.command for own in asyncio.run(unfinished_changes.read_unfinished_changes(self.layout.site, fleet))]
 
     def type(self, command: str) -> None:

@@ -1,7 +1,6 @@
 """An operation warns of what others have left unfinished."""
 
 import asyncio
-import subprocess
 from dataclasses import replace
 from datetime import UTC, datetime
 
@@ -9,6 +8,7 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.model.partner import Partner
+from colonnade.observe import unfinished_changes
 from colonnade.observe.standby import refusal
 from colonnade.observe.status import judge
 from colonnade.onhost.lib.files import exclusive
@@ -31,22 +31,19 @@ MARKS = {
     "var/lib/colonnade-patch": "",
     "srv/colonnade/web/deploy.json": '{"verb": "deploy"}',
     "srv/colonnade/removed/deploy.json": "{}",
+    "etc/colonnade/unfinished-restore-of-web.colonnade-new": "colonnade rest",
 }
 
 
 @pytest.fixture
 def warnings(steps, monkeypatch, tmp_path):
-    def run(remote, words):
-        words = words.replace("=/", f"={tmp_path / remote.server.name}/")
-        return Result(0, subprocess.check_output(["/bin/sh", "-c", words]), b"")
-
     async def open_and_close(verb):
         lines = []
         async with opening.open_operation(load_session(steps.spec, None, Operator(lines.append)), verb):
             return lines
 
     monkeypatch.setattr(opening, "read_unfinished", unfinished.read_unfinished)
-    steps.note(Remote, "run", run)
+    steps.answer_marks(unfinished_changes, lambda server: tmp_path / server)
     return lambda verb: asyncio.run(open_and_close(verb))
 
 
@@ -65,7 +62,7 @@ def test_a_command_withdraws_the_candidate_of_an_earlier_command_first(warnings,
 
 def test_each_is_named_with_its_command(steps, warnings, tmp_path):
     for name, text in MARKS.items():
-        (tmp_path / "b" / name).parent.mkdir(parents=True)
+        (tmp_path / "b" / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / "b" / name).write_text(text)
     session, now = load_session(steps.spec, None), datetime.now(UTC)
     change(session.loaded, lambda old: begin(old, Rotation(secret=Secret.CA, began=now), session.site, now))
@@ -88,15 +85,20 @@ def fleet_of(session):
     return Fleet({server.name: Remote(server, None, sudo=False) for server in session.site.servers})
 
 
+def read_abandoned(session):
+    marks = asyncio.run(unfinished_changes.read_site_marks(session.site, fleet_of(session)))
+    return unfinished.abandoned(session, marks)
+
+
 def test_status_begins_with_what_no_command_is_at_work_on_and_changes_nothing(steps, warnings, tmp_path):
     session, lease = load_session(steps.spec, None), "b/var/lib/colonnade-leases/colonnade-back-generation-web"
     mark(tmp_path, lease, 'rm "$0"')
     mark(tmp_path, "b/etc/colonnade/unfinished-restore-of-web", "colonnade restore --app web")
     mark(tmp_path, "a/run/colonnade.lock", holder("restore"))
     with exclusive(str(tmp_path / "a/run/colonnade.lock"), 0):
-        assert asyncio.run(unfinished.read_abandoned(session, fleet_of(session))) == []
+        assert read_abandoned(session) == []
 
-    (abandoned,) = asyncio.run(unfinished.read_abandoned(session, fleet_of(session)))
+    (abandoned,) = read_abandoned(session)
     site = example("trio")
     healthy = replace(judge(site, all_well(site), ()), reasons=("another reason",))
     status = beginning_with(StatusReport(healthy), [abandoned]).status

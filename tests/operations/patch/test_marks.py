@@ -11,11 +11,11 @@ from time import time
 from typing import cast
 
 from colonnade.components.exporters.patched import METRIC, PATCHED
+from colonnade.model.recovery import UNFINISHED_PATCH
 from colonnade.model.resources import Task
 from colonnade.model.site import Server
 from colonnade.onhost.lib.metrics import FOLDER
 from colonnade.operations.patch import marks
-from colonnade.operations.patch.marks import BEGUN
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
 from tests.sites import designed, example
@@ -34,8 +34,9 @@ class Folder:
         return self.shell(words, stdin)
 
     def shell(self, words: str, stdin: bytes = b"") -> Result:
-        for path in (FOLDER, BEGUN):
-            words = words.replace(path, str(self.root / Path(path).name))
+        words = words.replace(FOLDER, str(self.root / Path(FOLDER).name)).replace(
+            UNFINISHED_PATCH, f"{self.root}{UNFINISHED_PATCH}"
+        )
         done = subprocess.run(["/bin/sh", "-c", words], capture_output=True, input=stdin)
         return Result(done.returncode, done.stdout, done.stderr)
 
@@ -46,10 +47,12 @@ class Folder:
         return self.root / Path(FOLDER).name / "patched.prom"
 
 
-def test_time_counts_from_the_first_apply_until_a_patch_ends_well(tmp_path: Path) -> None:
+def test_time_counts_from_the_first_apply_until_a_patch_ends_well(steps, tmp_path: Path) -> None:
     server = Folder(APP1, tmp_path)
     fleet = Fleet({"app1": cast(Remote, server)})
-    begun = tmp_path / Path(BEGUN).name
+    begun = Path(f"{tmp_path}{UNFINISHED_PATCH}")
+    begun.parent.mkdir(parents=True)
+    steps.answer_marks(marks, lambda _: tmp_path)
     (first,) = (task for _, task in designed("guestbook").servers["app1"].all(Task) if PATCHED in task.command)
     assert server.shell(first.command) == (0, b"", b"")
     assert abs(float(server.patched.read_text().split()[-1]) - time()) < 60

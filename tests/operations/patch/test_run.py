@@ -17,13 +17,13 @@ from colonnade.apply.drain.out_of_service import IS_CLOSING
 from colonnade.errors import UserError
 from colonnade.model.drain import Drain
 from colonnade.model.probe import Reading, Status
+from colonnade.model.recovery import UNFINISHED_PATCH
 from colonnade.model.site import Server
 from colonnade.observe import detached
 from colonnade.observe.status import NO_OUTAGE, SiteStatus, judge
 from colonnade.onhost.steps.detached import list_detached
-from colonnade.operations.patch import drain, health, patch, read
+from colonnade.operations.patch import drain, health, marks, patch, read
 from colonnade.operations.patch.health import Health
-from colonnade.operations.patch.marks import BEGUN
 from colonnade.operations.patch.patch import PatchOutcome, take_turns
 from colonnade.operations.patch.reboots import Connections
 from colonnade.operations.patch.server_updates import ServerUpdates, Update
@@ -95,6 +95,9 @@ class World:
         needs_reboot = any(event == ("upgrade with reboot", remote.server.name) for event in self.events)
         return {"reboot": "an update requires it" if needs_reboot else "", "units": self.units}
 
+    async def write_mark(self, remote: Remote, step: Any, path: str, text: str | None, problem: str) -> None:
+        (self.begun.discard if text is None else self.begun.add)(remote.server.name)
+
     async def follow(self, remote: Remote, on_answer: Callable[[Any], None], _: Any, steps: list[Any], lease) -> None:
         for number, step in enumerate(steps):
             self.note(step["op"] + (" with reboot" if step.get("reboot") else ""), remote.server.name)
@@ -109,9 +112,7 @@ class FakeRemote:
     world: World
 
     async def run(self, words: str, stdin: bytes = b"") -> Result:
-        if f"touch {BEGUN}" in words:
-            self.world.begun.add(self.server.name)
-        if f"rm -f {BEGUN}" in words:
+        if f"rm -f {UNFINISHED_PATCH}" in words:
             self.world.begun.discard(self.server.name)
         return Result(3 if words == IS_CLOSING else 0, b"", b"")
 
@@ -132,6 +133,7 @@ def world(monkeypatch: pytest.MonkeyPatch) -> World:
     monkeypatch.setattr(drain, "undrain_servers", world.undrain)
     monkeypatch.setattr(out_of_service, "wait_until_idle", idle)
     monkeypatch.setattr(read, "ask", world.ask)
+    monkeypatch.setattr(marks, "ask", world.write_mark)
     monkeypatch.setattr(detached, "ask", world.ask)
     monkeypatch.setattr(steps, "follow", world.follow)
     monkeypatch.setattr(out_of_service, "RECOVERY_SECONDS", 0)

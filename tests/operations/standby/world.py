@@ -433,7 +433,7 @@ def _install_servers(monkeypatch):
         (pair, "partner_session", lambda session: World.current.other(_site(session.site.name)).session),
         (pair, "record_place", lambda *_: PLACE),
         (serving_site, "record_place", lambda *_: PLACE),
-        (takeover_marks, "_write", write_mark),
+        (takeover_marks, "write_mark", write_mark),
         (takeover_marks, "text", lambda path: World.current.here.files.get(path, "")),
         (takeover_record, "send", lambda *request: World.current.send(*request)),
         (takeover_record, "read_local", lambda: World.current.here.takeover),

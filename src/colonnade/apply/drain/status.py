@@ -20,7 +20,7 @@ Out = frozenset[tuple[str, str]]
 """(component, server): kept away from at least one place that would send it work."""
 
 
-def outage_scripts(layout: Layout) -> dict[str, str]:
+def _outage_scripts(layout: Layout) -> dict[str, str]:
     """Returns the script that prints the planned outage, for each server that sends work to others."""
     drains_on: dict[str, dict[tuple[str, str], list[Drain]]] = {}
     for server in layout.site.servers:
@@ -32,7 +32,7 @@ def outage_scripts(layout: Layout) -> dict[str, str]:
     return scripts
 
 
-def parse_planned_outage(site: Site, texts: Iterable[str]) -> PlannedOutage:
+def _parse_planned_outage(site: Site, texts: Iterable[str]) -> PlannedOutage:
     """Reads what those scripts have printed. Maintenance counts if any load balancer has it."""
     pairs = {(kind, name) for text in texts for kind, name in map(str.split, text.splitlines())}
     apps = tuple(app.name for app in site.apps if (MAINTENANCE, app.name) in pairs)
@@ -40,12 +40,12 @@ def parse_planned_outage(site: Site, texts: Iterable[str]) -> PlannedOutage:
 
 
 async def read_planned_outage(layout: Layout, fleet: Fleet) -> PlannedOutage:
-    return parse_planned_outage(layout.site, (await read_texts(fleet, outage_scripts(layout))).values())
+    return _parse_planned_outage(layout.site, (await read_texts(fleet, _outage_scripts(layout))).values())
 
 
 async def apps_in_maintenance(layout: Layout, fleet: Fleet) -> tuple[str, ...]:
     texts = await read_texts(fleet, {server.name: READ_MAINTENANCE for server in layout.with_role(Role.LB)})
-    return parse_planned_outage(layout.site, texts.values()).maintenance
+    return _parse_planned_outage(layout.site, texts.values()).maintenance
 
 
 async def read_drained(layout: Layout, fleet: Fleet) -> Out:

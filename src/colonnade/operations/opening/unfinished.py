@@ -9,34 +9,22 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from colonnade.model.finding import Finding
-from colonnade.model.recovery import UNFINISHED_RECOVERY, UNFINISHED_RESTORE
-from colonnade.model.scripts import shell_script
 from colonnade.model.site import Site
 from colonnade.observe.standby import takeover_command
-from colonnade.observe.unfinished_changes import mark_scripts, parse_unfinished_changes
-from colonnade.onhost.lib.standby_paths import UNFINISHED_TAKEOVER
+from colonnade.observe.unfinished_changes import (
+    changes_of_site,
+    read_site_marks,
+)
 from colonnade.onhost.programs.pgbackrest.keeper import NEW_ARCHIVE
 from colonnade.onhost.steps.candidates import LEASE_PREFIX, LEASES
-from colonnade.onhost.steps.lock import PATH as LOCK
-from colonnade.operations.patch.marks import BEGUN
+from colonnade.onhost.steps.unfinished import Marks
 from colonnade.operations.rotate import texts as rotation_texts
 from colonnade.operations.session import Session
 from colonnade.operations.standby.situation import Stage
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.texts import read_together
 from colonnade.spec.secrets.operators import former_operators
 from colonnade.spec.secrets.store import open_contents
 
-READ = shell_script(
-    "operations/opening",
-    "unfinished",
-    RESTORE=UNFINISHED_RESTORE,
-    RECOVERY=UNFINISHED_RECOVERY,
-    TAKEOVER=UNFINISHED_TAKEOVER,
-    PATCH=BEGUN,
-    LOCK=LOCK,
-)
-END_LEASES = shell_script("operations/opening", "end-leases", LEASES=f"{LEASES}/{LEASE_PREFIX}")
 # By the verb of an app's unfinished change: the commands that deal with it themselves.
 FINISHED_BY = {
     "deploy": ("deploy", "rollback"),
@@ -74,45 +62,42 @@ async def read_unfinished(session: Session, fleet: Fleet) -> list[Unfinished]:
 
     Also withdraws the candidates of earlier commands: the caller may undrain a server before their leases end.
     """
-    scripts = dict.fromkeys(fleet.remotes, f"{READ}; {END_LEASES}")
-    return _parse(session, *await read_together(fleet, scripts, mark_scripts(session.site)))
+    return _from_marks(session, await read_site_marks(session.site, fleet, f"{LEASES}/{LEASE_PREFIX}*"))
 
 
-async def read_abandoned(session: Session, fleet: Fleet) -> list[Unfinished]:
-    """Returns the unfinished operations on which no command is at work. It changes nothing, and needs no lock."""
-    texts, app_marks = await read_together(fleet, dict.fromkeys(fleet.remotes, READ), mark_scripts(session.site))
-    holders = "".join(line for text in texts.values() for line in text.splitlines() if line.startswith("lock "))
+def abandoned(session: Session, marks: Mapping[str, Marks]) -> list[Unfinished]:
+    """Returns the unfinished operations on which no command is at work."""
+    holders = "".join(of_server["holder"] for of_server in marks.values())
 
     def is_attended(operation: Unfinished) -> bool:
         return any(f"), {verb}, since " in holders for verb in operation.verbs)
 
-    return [operation for operation in _parse(session, texts, app_marks) if not is_attended(operation)]
+    return [operation for operation in _from_marks(session, marks) if not is_attended(operation)]
 
 
-def _parse(session: Session, texts: Mapping[str, str], app_marks: Mapping[str, str]) -> list[Unfinished]:
+def _from_marks(session: Session, marks: Mapping[str, Marks]) -> list[Unfinished]:
     unfinished = list[Unfinished]()
-    for server, text in texts.items():
-        unfinished += _on_server(session.site, server, text)
-    for change in parse_unfinished_changes(session.site, app_marks):
+    for server, of_server in marks.items():
+        unfinished += _on_server(session.site, server, of_server)
+    for change in changes_of_site(session.site, marks):
         verbs, servers = FINISHED_BY[change.verb], ", ".join(change.servers)
         unfinished.append(Unfinished(change.title, change.command, verbs, servers, change.app))
     unfinished += _in_secrets(session)
     return list(dict.fromkeys(unfinished))
 
 
-def _on_server(site: Site, server: str, text: str) -> Iterator[Unfinished]:
+def _on_server(site: Site, server: str, marks: Marks) -> Iterator[Unfinished]:
     """Yields the unfinished operations that the marks of one server name."""
-    for line in text.splitlines():
-        kind, _, rest = line.partition(" ")
-        if kind == "restore" and rest:
-            title = "the change to a new archive" if rest == NEW_ARCHIVE else "a restore"
-            yield Unfinished(title, rest, ("restore",), is_grave=True)
+    for kind, text in marks["operations"]:
+        if kind == "restore" and text:
+            title = "the change to a new archive" if text == NEW_ARCHIVE else "a restore"
+            yield Unfinished(title, text, ("restore",), is_grave=True)
         elif kind == "recovery":
             yield Unfinished("a recovery", "colonnade recover", ("recover",), is_grave=True)
         elif kind == "takeover" and site.partner:
-            command = takeover_command(rest, site.partner.option)
+            command = takeover_command(text, site.partner.option)
             # At this stage the takeover may still replace the database, and visitors are held back.
-            refuses = ("deploy", "rollback") if rest == Stage.BEGUN else ()
+            refuses = ("deploy", "rollback") if text == Stage.BEGUN else ()
             yield Unfinished("a takeover", command, ("take-over", "stand-by"), is_grave=True, refuses=refuses)
         elif kind == "patch":
             yield Unfinished(f"the patch of {server}", "colonnade patch", ("patch",), server)

@@ -5,6 +5,8 @@ from __future__ import annotations
 from colonnade.errors import UserError
 from colonnade.model.recovery import UNFINISHED_RESTORE
 from colonnade.model.site import Role, Site
+from colonnade.onhost.steps.unfinished import write_mark
+from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
 
 
@@ -15,9 +17,8 @@ def app_restore_mark(app: str) -> str:
 
 async def mark_restore(databases: Fleet, command: str | None, mark: str = UNFINISHED_RESTORE) -> None:
     """Mark a restore as unfinished, with the command that finishes it. None removes the mark."""
-    change = f"cat >{mark} && sync {mark}" if command else f"rm -f {mark}"
     problem = "the state of the restore cannot be recorded"
-    await databases.require(f"{change} && sync /etc/colonnade", problem, stdin=(command or "").encode())
+    await databases.run_or_raise(lambda remote: ask(remote, write_mark, mark, command, problem))
 
 
 async def unfinished_restore(site: Site, fleet: Fleet, mark: str = UNFINISHED_RESTORE) -> str | None:
@@ -29,7 +30,7 @@ async def unfinished_restore(site: Site, fleet: Fleet, mark: str = UNFINISHED_RE
     commands = await fleet.require(
         f"[ ! -e {mark} ] || cat {mark}", "does not say whether a restore is unfinished", names
     )
-    return next((command.decode() for command in commands.values() if command), None)
+    return next((command.decode().strip() for command in commands.values() if command), None)
 
 
 async def require_no_restore(site: Site, fleet: Fleet) -> None:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from colonnade.model.design import Design
+from colonnade.model.recovery import UNFINISHED_PATCH
 from colonnade.model.site import Server
 from colonnade.onhost.steps.needs_restart import Outdated, find_outdated
 from colonnade.onhost.steps.updates import Updates, find_updates
-from colonnade.operations.patch.marks import BEGUN
 from colonnade.operations.patch.restarts import packages_of_units, units_to_restart
 from colonnade.operations.patch.server_updates import ServerUpdates, from_answers
 from colonnade.remote.agent import ask
@@ -22,7 +22,7 @@ async def read_updates(
     """Ask all servers at once for their updates. Raises UserError if a server does not answer."""
 
     async def read(remote: Remote) -> Updates:
-        return await ask(remote, find_updates, download=download, begun=BEGUN)
+        return await ask(remote, find_updates, download=download, begun=UNFINISHED_PATCH)
 
     names = [server.name for server in servers]
     updates = await fleet.run_or_raise(read, names)
