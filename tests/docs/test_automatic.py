@@ -61,8 +61,8 @@ def test_each_unit_has_a_row():
 
 def test_each_timer_that_a_program_starts_is_known():
     programs = [*SOURCE.glob("onhost/steps/*.py"), *SOURCE.glob("onhost/programs/*/*.py")]
-    with_timers = [path for path in programs if re.search(r"start_timer\(", path.read_text())]
-    assert {str(path.relative_to(SOURCE)) for path in with_timers} == TIMERS.keys()
+    with_timers = [path for path in programs if re.search(r"(start_timer|restart_lease)\(", path.read_text())]
+    assert {str(path.relative_to(SOURCE)) for path in with_timers} == {*TIMERS, "onhost/steps/transient.py"}
 
 
 def test_no_row_names_a_unit_that_is_gone():

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass
+from typing import TypeVar
 
 from colonnade.errors import Exit, UserError
 from colonnade.model.probe import Readings, Status
@@ -14,6 +15,7 @@ from colonnade.remote.agent import ask
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
+T = TypeVar("T")
 ANSWER_SECONDS = 10.0
 
 
@@ -31,18 +33,25 @@ class DetachedCommands:
 
 
 async def read_detached(fleet: Fleet, servers: Iterable[str], patience: float = 1.0) -> DetachedCommands:
-    """Asks those of the named servers that the fleet has reached."""
+    late = "does not say in time which detached commands it runs"
+    return DetachedCommands(
+        *await read_lists(fleet, servers, lambda remote: ask(remote, list_detached), patience, late)
+    )
 
-    async def read_server(remote: Remote) -> list[Detached]:
+
+async def read_lists(
+    fleet: Fleet, servers: Iterable[str], question: Callable[[Remote], Awaitable[list[T]]], patience: float, late: str
+) -> tuple[tuple[tuple[str, T], ...], tuple[UserError, ...]]:
+    """Asks those of the named servers that the fleet has reached. Returns each item with its server, and the errors."""
+
+    async def read_server(remote: Remote) -> list[T]:
         try:
-            return await wait_at_most(ask(remote, list_detached), ANSWER_SECONDS * patience)
+            return await wait_at_most(question(remote), ANSWER_SECONDS * patience)
         except TimeoutError:
-            problem = "does not say in time which detached commands it runs"
-            raise UserError(remote.server.name, problem, "run the command again", exit_code=Exit.UNREACHABLE) from None
+            raise UserError(remote.server.name, late, "run the command again", exit_code=Exit.UNREACHABLE) from None
 
     answers, errors = await fleet.run_on(read_server, [name for name in servers if name in fleet.remotes])
-    commands = tuple((server, command) for server, listed in answers.items() for command in listed)
-    return DetachedCommands(commands, tuple(errors.values()))
+    return tuple((server, item) for server, items in answers.items() for item in items), tuple(errors.values())
 
 
 def answering_app_servers(site: Site, readings: Readings) -> list[str]:

@@ -5,13 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from colonnade.errors import Exit, UserError
+from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.observe.detached import ANSWER_SECONDS
-from colonnade.onhost.lib.time_limit import wait_at_most
+from colonnade.observe.detached import read_lists
 from colonnade.onhost.steps.app_programs import Program, list_programs
 from colonnade.remote.agent import ask
-from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 
 
@@ -25,15 +23,7 @@ class Programs:
 
 
 async def read_programs(fleet: Fleet, servers: Iterable[str], apps: Sequence[App], patience: float) -> Programs:
-    """Asks those of the named servers that the fleet has reached."""
-
-    async def read_server(remote: Remote) -> list[Program]:
-        try:
-            return await wait_at_most(ask(remote, list_programs, [app.name for app in apps]), ANSWER_SECONDS * patience)
-        except TimeoutError:
-            problem = "does not list its workers, processes and jobs in time"
-            raise UserError(remote.server.name, problem, "run the command again", exit_code=Exit.UNREACHABLE) from None
-
-    answers, errors = await fleet.run_on(read_server, [name for name in servers if name in fleet.remotes])
-    listed = tuple((server, program) for server, programs in answers.items() for program in programs)
-    return Programs(apps, listed, tuple(errors.values()))
+    names, late = [app.name for app in apps], "does not list its workers, processes and jobs in time"
+    return Programs(
+        apps, *await read_lists(fleet, servers, lambda remote: ask(remote, list_programs, names), patience, late)
+    )

@@ -173,15 +173,9 @@ class Remote:
             raise UserError(self.server.name, error_text.decode(errors="replace").strip() or "the command failed")
 
     async def feed(
-        self,
-        words: str,
-        head: bytes,
-        source: Path | Iterator[bytes],
-        sent: Callable[[int], None],
-        tail: bytes = b"",
+        self, words: str, head: bytes, source: Path | Iterator[bytes], sent: Callable[[int], None]
     ) -> tuple[int, bytes, bytes]:
-        """Feeds some bytes, a local file or its pieces, and more bytes to a command's standard input; its status,
-        output, errors."""
+        """Feeds `head`, and then a local file or its pieces, to a command. Returns its status, output and errors."""
         async with self._running(words) as process:
             try:
                 process.stdin.write(head)
@@ -189,7 +183,6 @@ class Remote:
                     process.stdin.write(piece)
                     await process.stdin.drain()
                     sent(len(piece))
-                process.stdin.write(tail)
                 process.stdin.write_eof()
             except (BrokenPipeError, ConnectionResetError):
                 # The command ended early: what it says explains why.

@@ -10,6 +10,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from colonnade.errors import UserError
+from colonnade.onhost.lib.files import flush
 
 STATE = ".colonnade"
 """The folder beside the spec, with a folder for each environment."""
@@ -88,11 +89,7 @@ def alone(folder: Path) -> Iterator[None]:
 def _flush_folder(path: Path) -> None:
     """Flushes the file's folder, so that a power cut cannot take its name away. Some file systems cannot do that."""
     with suppress(OSError):
-        handle = os.open(path.parent, os.O_RDONLY)
-        try:
-            os.fsync(handle)
-        finally:
-            os.close(handle)
+        flush(str(path.parent))
 
 
 def _written(path: Path, content: bytes) -> Path:

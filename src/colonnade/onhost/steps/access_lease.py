@@ -16,9 +16,9 @@ from colonnade.onhost.lib.files import LOCK, exclusive, flush, remove, write_ato
 from colonnade.onhost.lib.hashes import describe
 from colonnade.onhost.lib.manifest import STATE, UNCONFIRMED, load_manifest, save_manifest
 from colonnade.onhost.lib.own_program import own_program
-from colonnade.onhost.lib.transient_units import start_timer
 from colonnade.onhost.steps.plan_steps import UNIT_FILES, NewFile
 from colonnade.onhost.steps.replace_files import read_file, replace_files
+from colonnade.onhost.steps.transient import restart_lease
 from colonnade.onhost.steps.units import SSHD, reload_verb
 
 FIREWALL = "nftables.service"
@@ -69,10 +69,10 @@ def undone_unless_confirmed(lease: AccessLease) -> Iterator[None]:
     _restore()
     former, manifest = _read_former(lease), load_manifest()
     _install_program()
-    _start_timer(lease)
+    restart_lease(TIMER, lease["seconds"], *COMMAND)
     save_manifest({**manifest, UNCONFIRMED: former})
     yield
-    _start_timer(lease)
+    restart_lease(TIMER, lease["seconds"], *COMMAND)
 
 
 def confirm_access() -> None:
@@ -119,12 +119,6 @@ def _install_program() -> None:
     with suppress(FileExistsError):
         os.symlink(BOOT_UNIT, BOOT_LINK)
     flush(os.path.dirname(BOOT_LINK))
-
-
-def _start_timer(lease: AccessLease) -> None:
-    # The service too: the timer may have started it, and it waits for the lock that the caller holds.
-    run(["systemctl", "stop", f"{TIMER}.timer", f"{TIMER}.service"])
-    start_timer(TIMER, lease["seconds"], "--property=Restart=on-failure", "--property=RestartSec=5s", *COMMAND)
 
 
 def _end_lease() -> None:

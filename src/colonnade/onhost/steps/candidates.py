@@ -14,8 +14,8 @@ from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import remove, rename, write_atomically
 from colonnade.onhost.lib.generation_phases import Phase
 from colonnade.onhost.lib.own_program import own_program
-from colonnade.onhost.lib.transient_units import start_timer
 from colonnade.onhost.steps.release_state import discard, root_of, text
+from colonnade.onhost.steps.transient import restart_lease
 
 LEASES = "/var/lib/colonnade-leases"
 """Has a script for each candidate, and for each drain that ends by itself. A timer or the next boot runs it."""
@@ -82,8 +82,4 @@ def lease_of(app: str) -> str:
 
 def renew_lease(app: str) -> None:
     """Restarts the timer that runs the app's lease script after `LEASE_SECONDS`."""
-    unit = f"{LEASE_PREFIX}{app}"
-    # The service too: the timer may have started it, and it waits for the lock that the caller holds.
-    run(["systemctl", "stop", f"{unit}.timer", f"{unit}.service"])
-    again = ("--property=Restart=on-failure", "--property=RestartSec=5s")
-    start_timer(unit, LEASE_SECONDS, *again, "/bin/sh", lease_of(app))
+    restart_lease(f"{LEASE_PREFIX}{app}", LEASE_SECONDS, "/bin/sh", lease_of(app))

@@ -17,12 +17,11 @@ from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import write_atomically
 from colonnade.onhost.lib.opened_files import OpenedFiles
-from colonnade.onhost.lib.transient_units import unit_command
 from colonnade.onhost.lib.unit_names import collection_unit
 from colonnade.onhost.steps.app_units import is_at_work
 from colonnade.onhost.steps.layers import is_inside
 from colonnade.onhost.steps.release_state import root_of, text
-from colonnade.onhost.steps.transient import property_flags
+from colonnade.onhost.steps.transient import start_logged
 from colonnade.onhost.steps.waiting import operator_is_gone
 
 PAUSE = 0.1
@@ -97,7 +96,6 @@ def give(folder: str, user: str) -> None:
 def begin(name: str, folder: str, source: str, unit: CollectUnit, limit: int) -> None:
     """Starts the `collect` command in a transient unit without a network."""
     write_atomically(f"{folder}/variables", unit["variables"], 0o600)
-    os.close(os.open(f"{folder}/log", os.O_WRONLY | os.O_CREAT, 0o600))
     properties = [
         *unit["properties"],
         f"EnvironmentFile={folder}/variables",
@@ -105,15 +103,8 @@ def begin(name: str, folder: str, source: str, unit: CollectUnit, limit: int) ->
         # No database, no cache: it could change what the live release has there.
         "PrivateNetwork=true",
         f"TimeoutStartSec={limit}",
-        f"StandardOutput=append:{folder}/log",
-        f"StandardError=append:{folder}/log",
-        f"ExecStartPost=+/usr/bin/touch {folder}/done",
     ]
-    run(["systemctl", "reset-failed", name])
-    words = unit_command("--no-block", "--service-type=oneshot", f"--unit={name}", collect=False)
-    done = run([*words, "--expand-environment=no", *property_flags(properties), "/bin/sh", "-c", unit["command"]])
-    if done.returncode:
-        raise Failed("collect could not be started", done.stdout)
+    start_logged(name, ("/bin/sh", "-c", unit["command"]), properties, f"{folder}/log", f"{folder}/done", "collect")
 
 
 def wait(unit: str, folder: str, source: str, most: float, opened: OpenedFiles) -> None:

@@ -61,7 +61,7 @@ def logins_with(key: str, account: str = "") -> list[int]:
 def logins_running(words: Sequence[str]) -> list[int]:
     """Returns the processes of the open logins that run a command which ends with these words."""
     processes, ending = _processes(), "".join(f"\0{word}" for word in words) + "\0"
-    running = {number for number in processes if _command_line(number).endswith(ending)}
+    running = {number for number in processes if text_or_empty(f"/proc/{number}/cmdline").endswith(ending)}
     return [session for session in _sessions(processes) if not running.isdisjoint(_family(processes, session))]
 
 
@@ -132,13 +132,6 @@ def _processes() -> dict[int, Process]:
     """Returns all processes of the server, by id."""
     numbers = (int(name) for name in os.listdir("/proc") if name.isdecimal())
     return {number: process for number in numbers if (process := _read_process(number))}
-
-
-def _command_line(number: int) -> str:
-    """Returns the words of a process, each with a zero byte after it, or "" if the process has ended."""
-    with suppress(OSError), open(f"/proc/{number}/cmdline", errors="replace") as file:
-        return file.read()
-    return ""
 
 
 def _read_process(number: int) -> Process | None:

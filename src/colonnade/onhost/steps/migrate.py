@@ -23,7 +23,7 @@ from colonnade.onhost.lib.unit_names import migration_unit
 from colonnade.onhost.steps.app_settings import choose_settings, pinned
 from colonnade.onhost.steps.app_units import is_at_work
 from colonnade.onhost.steps.release_state import IRREVERSIBLE, root_of, said_irreversible, text
-from colonnade.onhost.steps.transient import property_flags
+from colonnade.onhost.steps.transient import start_logged
 from colonnade.onhost.steps.waiting import operator_is_gone
 
 PAUSE = 0.1
@@ -114,9 +114,6 @@ def new_output(log: str, shown: int) -> NewOutput:
 def begin(name: str, folder: str, unit: MigrateUnit, limit: int) -> None:
     """Starts the migration in a transient unit, with its guard and an empty log."""
     log = f"{folder}/migrate.log"
-    # It may hold whatever the app prints.
-    os.close(os.open(log, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600))
-    run(["systemctl", "reset-failed", name])
     run(["systemctl", "stop", unit["guard"]])
     remove(unit["reports"])
     properties = [
@@ -125,15 +122,8 @@ def begin(name: str, folder: str, unit: MigrateUnit, limit: int) -> None:
         f"Wants={unit['guard']}",
         # Waits until the guard listens.
         f"ExecStartPre=+/usr/bin/systemctl start {unit['guard']}",
-        f"StandardOutput=append:{log}",
-        f"StandardError=append:{log}",
-        # By the unit itself: the caller may have gone when it ends.
-        f"ExecStartPost=+/usr/bin/touch {folder}/migrated",
     ]
-    words = unit_command("--no-block", "--service-type=oneshot", f"--unit={name}", collect=False)
-    done = run([*words, "--expand-environment=no", *property_flags(properties), *unit["command"]])
-    if done.returncode:
-        raise Failed("the migration could not be started", done.stdout)
+    start_logged(name, unit["command"], properties, log, f"{folder}/migrated", "the migration")
     run(unit_command("--expand-environment=no", "/bin/sh", "-c", SHORTEN, "sh", name, log))
 
 

@@ -12,7 +12,7 @@ from contextlib import contextmanager, suppress
 
 from colonnade.onhost.lib.answers import Failed, reply
 from colonnade.onhost.lib.commands import run
-from colonnade.onhost.lib.files import write_atomically
+from colonnade.onhost.lib.files import text_or_empty, write_atomically
 from colonnade.onhost.lib.polling import poll
 from colonnade.onhost.lib.slices import BACKGROUND
 from colonnade.onhost.lib.transient_units import unit_command
@@ -53,12 +53,7 @@ def without_restarts() -> Iterator[None]:
 
 def lift_policy() -> None:
     """Removes colonnade's policy file that keeps package scripts from starting daemons."""
-    try:
-        with open(POLICY) as file:
-            is_ours = MARK in file.read()
-    except FileNotFoundError:
-        return
-    if is_ours:
+    if MARK in text_or_empty(POLICY):
         os.unlink(POLICY)
 
 

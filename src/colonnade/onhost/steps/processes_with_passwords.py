@@ -5,6 +5,8 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 
+from colonnade.onhost.lib.files import text_or_empty
+
 
 def find_units_with(passwords: Sequence[str]) -> list[str]:
     """Returns the units of the processes that have one of the passwords in their environment."""
@@ -27,9 +29,7 @@ def has_password(process: str, passwords: list[bytes]) -> bool:
 
 def unit_of(process: str) -> str:
     """Returns the service or scope of a process, or else its number."""
-    try:
-        with open(f"/proc/{process}/cgroup") as file:
-            parts = file.read().strip().split("/")
-    except OSError:
+    if not (group := text_or_empty(f"/proc/{process}/cgroup")):
         return "a process that ends"
+    parts = group.strip().split("/")
     return next((part for part in reversed(parts) if part.endswith((".service", ".scope"))), f"process {process}")

@@ -1,12 +1,38 @@
-"""The options of `systemd-run` for a unit that runs a further command after its main command."""
+"""Starts the transient units of steps: a command that outlives its caller, and the timer of a lease."""
 
 from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+
+from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.commands import run
+from colonnade.onhost.lib.transient_units import start_timer, unit_command
 
 SHARE_OF_MEMORY = re.compile(r"^(--property=TemporaryFileSystem=.*\bsize=)(\d+)%")
+
+
+def start_logged(name: str, words: Sequence[str], properties: Sequence[str], log: str, mark: str, what: str) -> None:
+    """Starts a command that writes to `log`, and does not wait for it. Raises Failed, which names it as `what`.
+
+    The unit itself makes the file `mark` after a success: the caller may have gone by then.
+    """
+    # It may hold whatever the app prints.
+    os.close(os.open(log, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600))
+    own = (f"StandardOutput=append:{log}", f"StandardError=append:{log}", f"ExecStartPost=+/usr/bin/touch {mark}")
+    run(["systemctl", "reset-failed", name])
+    start = unit_command("--no-block", "--service-type=oneshot", f"--unit={name}", collect=False)
+    done = run([*start, "--expand-environment=no", *property_flags((*properties, *own)), *words])
+    if done.returncode:
+        raise Failed(f"{what} could not be started", done.stdout)
+
+
+def restart_lease(unit: str, seconds: float, *command: str) -> None:
+    """Starts the timer anew after which the command runs, again and again until it succeeds."""
+    # The service too: the timer may have started it, and it waits for the lock that the caller holds.
+    run(["systemctl", "stop", f"{unit}.timer", f"{unit}.service"])
+    start_timer(unit, seconds, "--property=Restart=on-failure", "--property=RestartSec=5s", *command)
 
 
 def property_flags(properties: Iterable[str]) -> list[str]:

@@ -9,7 +9,6 @@ import json
 import os
 import select
 import socket
-import sys
 import time
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -17,6 +16,7 @@ from contextlib import suppress
 from threading import Lock
 from typing import Any, NoReturn
 
+from colonnade.onhost.lib.answers import reply
 from colonnade.onhost.lib.commands import shell
 from colonnade.onhost.steps.patroni_probe import run_with_patroni
 
@@ -78,8 +78,7 @@ class Watch:
     def reply(self, answer: object) -> None:
         """Sends one line of JSON to the operator."""
         with self.lock:
-            sys.stdout.write(json.dumps(answer, separators=(",", ":")) + "\n")
-            sys.stdout.flush()
+            reply(answer)
 
 
 def cpu() -> int | None:

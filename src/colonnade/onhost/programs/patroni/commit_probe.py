@@ -8,7 +8,7 @@ import struct
 from contextlib import suppress
 from threading import Thread
 
-from colonnade.onhost.lib.files import flush
+from colonnade.onhost.lib.files import flush, text_or_empty
 
 # PostgreSQL's protocol, version 3.0. Peer authentication asks for no password.
 STARTUP = struct.pack(">I", 3 << 16) + b"user\0postgres\0application_name\0colonnade-canary\0\0"
@@ -72,7 +72,7 @@ class Probe:
         """Notes the postmaster's status, writes to the WAL disk, runs the query, and records whether it succeeded."""
         with suppress(OSError), open(f"{data}/postmaster.pid") as file:
             self.postmaster = file.readline().strip()
-        self.first_status = read_status(self.postmaster)
+        self.first_status = text_or_empty(f"/proc/{self.postmaster}/status")
         with suppress(OSError):
             write_to_disk(f"{data}/pg_wal")
         with suppress(OSError):
@@ -85,14 +85,7 @@ class Probe:
 
     def postmaster_statuses(self) -> tuple[str, str]:
         """Returns the kernel's status of the postmaster at the probe's start, and now."""
-        return self.first_status, read_status(self.postmaster)
-
-
-def read_status(process: str) -> str:
-    """Returns the text of /proc/PID/status, or an empty string if it cannot be read."""
-    with suppress(OSError), open(f"/proc/{process}/status") as file:
-        return file.read()
-    return ""
+        return self.first_status, text_or_empty(f"/proc/{self.postmaster}/status")
 
 
 def write_to_disk(folder: str) -> None:

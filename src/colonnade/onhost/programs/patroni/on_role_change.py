@@ -19,6 +19,7 @@ from contextlib import suppress
 
 from colonnade.onhost.lib.commands import output_of
 from colonnade.onhost.lib.etcd import QuickEtcd
+from colonnade.onhost.lib.files import remove
 from colonnade.onhost.lib.own_files import read_settings, read_sql
 from colonnade.onhost.lib.patroni import Cluster, ClusterSettings, exit_on_failure
 from colonnade.onhost.lib.postgres import psql
@@ -79,8 +80,7 @@ def runs_as_replica(data: str) -> bool:
 def help_promotion(cluster: Cluster) -> None:
     """Removes recovery.signal, wakes the replicas, and ends the readers on this server."""
     # A restore leaves it on replicas, and a promotion removes only standby.signal. With it a primary does not start.
-    with suppress(FileNotFoundError):
-        os.unlink(f"{cluster.data}/recovery.signal")
+    remove(f"{cluster.data}/recovery.signal")
     try:
         wake_replicas(cluster)
     finally:

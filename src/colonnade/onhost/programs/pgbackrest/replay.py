@@ -12,10 +12,10 @@ import signal
 import sys
 import time
 from collections.abc import Callable
-from contextlib import suppress
 
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import output
+from colonnade.onhost.lib.files import text_or_empty
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 from colonnade.onhost.lib.repository import repeat_throttled
 from colonnade.onhost.lib.sizes import format_size
@@ -105,7 +105,7 @@ class Replay:
         patience, activity, looked = self.settings["patience"], "", time.monotonic()
         deadline = looked + patience
         while not is_done():
-            if not re.search(r"(?m)^State:\t[^Z]", read_process(postmaster, "status")):
+            if not re.search(r"(?m)^State:\t[^Z]", text_or_empty(f"/proc/{postmaster}/status")):
                 return False
             time.sleep(0.2)
             if time.monotonic() < looked + 10:
@@ -133,17 +133,10 @@ def replay_activity(postmaster: int) -> str:
     """Returns a line that changes for as long as PostgreSQL replays WAL or writes its result."""
     size, segments = 0, ""
     for process in filter(str.isdigit, os.listdir("/proc")):
-        if f"\nPPid:\t{postmaster}\n" not in read_process(process, "status"):
+        if f"\nPPid:\t{postmaster}\n" not in text_or_empty(f"/proc/{process}/status"):
             continue
-        title = read_process(process, "cmdline")
+        title = text_or_empty(f"/proc/{process}/cmdline")
         if ": startup" in title or ": checkpointer" in title:
             segments += "".join(re.findall(r" [0-9A-F]{24}", title))
-            size += sum(map(int, re.findall(r"(?m)^[rw]char: (\d+)", read_process(process, "io"))))
+            size += sum(map(int, re.findall(r"(?m)^[rw]char: (\d+)", text_or_empty(f"/proc/{process}/io"))))
     return f"replays WAL{segments}, {format_size(size, 'MB')} read and written"
-
-
-def read_process(process: int | str, name: str) -> str:
-    """Returns a file of a process in /proc, or an empty string if the process has ended."""
-    with suppress(OSError), open(f"/proc/{process}/{name}", errors="replace") as file:
-        return file.read()
-    return ""
