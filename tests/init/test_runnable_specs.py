@@ -36,7 +36,7 @@ def test_lines_to_paste_name_the_projects_own_variable_or_a_word_to_replace(tmp_
         'NAME = "/srv/uploads/keys"',
         'STORE = "${DATABASE_URL}"',
         'NAME = "${DATABASE_URL}"',
-        'egress = ["PORT/tcp"]',
+        'egress = ["465/tcp", "587/tcp", "PORT/tcp"]',
     ]
 
 

@@ -309,14 +309,14 @@ def hook(problem: str) -> Question:
 SERVICE = Question(
     Risk.FAILURE,
     "the site lacks the service {name}. Does the app need it? Then run it elsewhere, and open its port in [firewall]",
-    'egress = ["PORT/tcp"]',
+    'egress = ["465/tcp", "587/tcp", "PORT/tcp"]',
 )
 
 
 MYSQL = Question(
     Risk.FAILURE,
     "PostgreSQL replaces {name}. Does the app have a driver for it? If not, run MySQL elsewhere, and set in [firewall]",
-    'egress = ["3306/tcp"]',
+    'egress = ["465/tcp", "587/tcp", "3306/tcp"]',
 )
 SETTINGS_IGNORED = Question(
     Risk.FAILURE,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 
 import pytest
 
@@ -40,8 +41,9 @@ def test_the_error_names_the_line_with_which_both_commands_work(session, databas
     source = source_of(f"postgresql://{APP.name}@198.51.100.2:{old.port}/{APP.name}")
 
     apply_firewall(primary, SITE)
+    hint = re.escape(f'write egress = ["465/tcp", "587/tcp", "{old.port}/tcp"] in [firewall]')
     for command in (dumps.import_database, dumps.follow_database):
-        with pytest.raises(UserError, match=rf'write egress = \["{old.port}/tcp"\] in \[firewall\]'):
+        with pytest.raises(UserError, match=hint):
             asyncio.run(command(session, APP, source, yes=True))
     session.site = with_options(SITE, NftablesOptions(egress=(f"{old.port}/tcp",)))
     with pytest.raises(UserError, match="colonnade apply, if egress"):
