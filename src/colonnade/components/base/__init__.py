@@ -13,6 +13,7 @@ from colonnade.components.base.operators import KEY_FILES, operator_resources
 from colonnade.components.base.options import BaseOptions
 from colonnade.components.base.probes import probes
 from colonnade.components.base.readers import reader_resources, sshd_section
+from colonnade.components.base.reserved_ports import OUTGOING_PORTS, reserved_ports
 from colonnade.components.base.slices import slice_files
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.journals import REQUESTS_UNIT, logs_requests, namespaces
@@ -134,7 +135,8 @@ def common_resources(layout: Layout) -> Iterable[Resource]:
     yield File(REVISION, revision_text(layout.vault))
     # On every server, so that the record outlives the database servers.
     yield File(POSTGRES_RECORD, f"{layout.postgres.version}\n")
-    for path in (SYSCTL, UPGRADES, NEEDRESTART, SSHD_DROP_IN):
+    yield File(SYSCTL, render("base", SYSCTL, outgoing=OUTGOING_PORTS, reserved=reserved_ports(layout)))
+    for path in (UPGRADES, NEEDRESTART, SSHD_DROP_IN):
         yield File(path, text(layout, path))
     yield Unit("systemd-sysctl.service", restart_on=(SYSCTL,))
     yield Unit("systemd-journald.service", restart_on=(JOURNALD,))
