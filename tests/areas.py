@@ -181,6 +181,11 @@ AREAS = {
         _in("lab", "dashboard"),
         "components/dashboard observe/dashboard observe/html cli/dashboard onhost/steps/watch",
     ),
+    "defaults": Area(
+        Cost(13, 7.0),
+        "lab/defaults",
+        f"components/local_proxy/relay {ENDPOINTS}/relay upgrade/plain_requests upgrade/scripts/*relay",
+    ),
     "detached": Area(
         Cost(3, 2.2),
         _in("lab", "detached"),

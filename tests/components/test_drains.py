@@ -72,8 +72,9 @@ def test_workers_of_before_and_after_a_change_of_tls_are_both_known() -> None:
     facts = {name: replace(found, runtimes={"web": "command"}) for name, found in measured(site).items()}
     changing = design(site, VAULT, facts)
     lines = [line.split() for line in file_of(changing, "web1", CONFIG).splitlines() if " app1-1" in line]
-    tls = {words[1]: "ssl" in words for words in lines}
-    assert tls == {"app1-1": True, "app1-1b": True, "app1-1.http": False, "app1-1b.http": False}
+    ports = {words[1]: words[2].rpartition(":")[2] for words in lines}
+    assert ports == {"app1-1": "8001", "app1-1b": "8051", "app1-1.http": "8448", "app1-1b.http": "8448"}
+    assert all("ssl" in words for words in lines)
     (drain, _) = worker_drains(changing.layout, site.by_name["app1"], site.apps[0], generations=(0,))
     assert "app-web/app1-1.http" in drain.drain
     assert "app1-1b" not in drain.drain
@@ -191,6 +192,20 @@ def test_the_port_of_a_worker_is_the_one_that_haproxy_has(shell: Shell, backend:
     assert " 8101 " in script and shell(script.replace(SOCKET, backend.socket)) == 0
     ports = {words[3]: words[18] for words in map(str.split, Path(backend.file).read_text().splitlines()[1:])}
     assert [port for name, port in ports.items() if name.startswith("a-1")] == ["8301", "8351"]
+
+
+@pytest.mark.parametrize(("server", "fields"), [("a", "8001 - 0 8001"), ("b", "8448 - 1 8001")])
+def test_a_drained_worker_stays_behind_its_relay(
+    shell: Shell, backend: Backend, tmp_path: Path, server: str, fields: str
+) -> None:
+    site = example("trio")
+    site = replace(site, apps=(replace(site.apps[0], asgi=None, command="serve"),))
+    relayed = design(site, VAULT, measured(site))
+    (tmp_path / "haproxy.cfg").write_text(file_of(relayed, "a", CONFIG))
+    drain, *_ = worker_drains(relayed.layout, site.by_name[server], site.apps[0])
+    script = drain.drain.replace(CONFIG, str(tmp_path / "haproxy.cfg")).replace(DRAINED, backend.file)
+    assert shell(script.replace(SOCKET, backend.socket)) == 0
+    assert Path(backend.file).read_text().splitlines()[1].endswith(f" {fields} - - 0")
 
 
 def test_back_leaves_others_out(shell: Shell, backend: Backend) -> None:

@@ -26,12 +26,16 @@ def test_checks_reach_the_same_workers_by_the_same_names() -> None:
     assert re.findall(r"^    server (\S+ \S+)", checks, re.MULTILINE) == workers
 
 
-def test_a_program_without_tls_is_asked_directly() -> None:
-    site = example("guestbook")
-    apps = tuple(replace(app, asgi=None, command="./serve") for app in site.apps)
-    config = file_of(design_of(replace(site, apps=apps)), "web1", CONFIG)
-    assert "http-check send meth GET uri /healthz ver HTTP/1.1 hdr Host guestbook.example.com\n" in config
+def test_a_program_without_tls_is_asked_directly_only_on_a_single_server() -> None:
+    site = replace(example("trio"), vips=())
+    site = replace(site, apps=tuple(replace(app, asgi=None, command="./serve") for app in site.apps))
+    config = file_of(design_of(replace(site, servers=site.servers[:1])), "a", CONFIG)
+    assert "http-check send meth GET uri /healthz ver HTTP/1.1 hdr Host trio.example.com\n" in config
     assert "checks-web" not in config
+    config = file_of(design_of(site), "a", CONFIG)
+    for backend in ("app-web", "bodies-app-web", "any-web", "checks-web"):
+        lines = re.findall(r"^    server (\w)-\S+ (unix|\S+ ssl)?", section(config, f"backend {backend}"), re.MULTILINE)
+        assert set(lines) == {("a", "unix"), *((s.name, f"{s.address}:8448 ssl") for s in site.servers[1:])}
 
 
 @pytest.mark.parametrize(("keys", "paths"), [({}, [ALIVE_PATH]), ({"asgi": None, "command": "./serve"}, [])])

@@ -20,10 +20,10 @@ from tests.lua.proxy import POOLS, Proxy, write_files
 from tests.sites import design_of, with_options
 
 CLONE_NEWNET = 0x40000000
-POOLED = 'path = ".", command = "serve", health = "/", limit_requests = false, database.pool = "transaction"'
+POOLED = 'path = ".", command = "serve", limit_requests = false, database.pool = "transaction"'
 APPS = f"""
-apps.web = {{ {POOLED}, page_cache = true }}
-apps.api = {{ {POOLED}, prefix = "/api" }}
+apps.web = {{ {POOLED}, health = "/", page_cache = true }}
+apps.api = {{ {POOLED}, prefix = "/api", health = "/api/" }}
 """
 
 

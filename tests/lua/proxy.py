@@ -7,9 +7,12 @@ import socket
 import subprocess
 from contextlib import suppress
 from dataclasses import dataclass, field
+from itertools import chain
 from pathlib import Path
 from time import monotonic, sleep
 
+from colonnade.components.local_proxy import relay
+from colonnade.components.local_proxy.worker_members import worker_members
 from colonnade.model.design import Design
 from colonnade.model.resources import File
 from tests.lua.members import VERSION, message
@@ -40,7 +43,9 @@ def write_files(design, server, folder):
             text = re.sub(r"/(etc|run|var/lib)/colonnade|/var/run/postgresql", rf"{folder}\g<0>", file.content)
             for usual, changed in (LONGER_LIMITS | SHORTER_WAITS).items():
                 text = text.replace(usual, changed)
-            path.write_text(text)
+            # All servers share one network here.
+            own_address = design.layout.site.by_name[server].address
+            path.write_text(text.replace(f":::{relay.PORT} v4v6", f"{own_address}:{relay.PORT}"))
 
 
 def haproxy_of(image):
@@ -109,6 +114,7 @@ class Proxy:
     """The pools that the proxy has asked PgBouncer to connect anew."""
     processes: list = field(default_factory=list)
     clients: list = field(default_factory=list)
+    relays: dict = field(default_factory=dict)
 
     def start(self):
         """Start HAProxy. A process that runs already stops as it does at a reload."""
@@ -118,10 +124,29 @@ class Proxy:
         until(lambda: f"Pid: {process.pid}\n" in self.admin("show info"), "HAProxy answers")
         self.await_roles()
 
+    def start_relay(self, server):
+        """Start or reload another server's proxy with only its relay."""
+        folder = self.folder / server
+        (folder / "run/colonnade-endpoints").mkdir(parents=True, exist_ok=True)
+        text = Path(f"{folder}{CONFIG}").read_text()
+        head = re.sub(r" +lua-load .*\n", "", text.partition("\nfrontend ")[0])
+        sections = text[text.index("\nfrontend relay\n") :]
+        (folder / "relay.cfg").write_text(head + sections)
+        replaced = ["-sf", str(self.relays[server][-1].pid)] if server in self.relays else []
+        process = subprocess.Popen([*haproxy_of(self.image), "-db", "-f", folder / "relay.cfg", *replaced])
+        self.relays.setdefault(server, []).append(process)
+        until(lambda: f"Pid: {process.pid}\n" in self.admin("show info", folder), f"the relay of {server} answers")
+
+    def address_of(self, app, instance):
+        """Return the address on which a worker's instance, such as `b-1.http`, must listen."""
+        found = next(each for each in self.design.layout.site.apps if each.name == app)
+        lines = worker_members(self.design.layout, found)
+        return next((server.address, member.port) for member, server, _ in lines if member.name == instance)
+
     def stop(self):
         for client in self.clients:
             client.connection.close()
-        for process in self.processes:
+        for process in chain(self.processes, *self.relays.values()):
             process.kill()
             process.wait()
 
@@ -170,9 +195,9 @@ class Proxy:
         client.connection.sendall(message(b"p", f"{login.password if password is None else password}\0".encode()))
         return client, client.finish_login()
 
-    def admin(self, command):
+    def admin(self, command, folder=None):
         with suppress(OSError), socket.socket(socket.AF_UNIX) as admin:
-            admin.connect(f"{self.folder}/run/colonnade-endpoints/admin.sock")
+            admin.connect(f"{folder or self.folder}/run/colonnade-endpoints/admin.sock")
             admin.sendall(f"{command}\n".encode())
             with admin.makefile() as answer:
                 return answer.read()

@@ -4,13 +4,12 @@ import re
 import socket
 from contextlib import closing, contextmanager
 from http.client import HTTPConnection
-from pathlib import Path
 
 import pytest
 
 from colonnade.components.local_proxy.api import GATE_HEADER, gate_password
 from tests.lua.members import serve
-from tests.lua.proxy import CONFIG, until
+from tests.lua.proxy import until
 
 pytestmark = pytest.mark.lab
 OLD, NEW = "a-1.http", "a-1b.http"
@@ -19,14 +18,12 @@ OLD, NEW = "a-1.http", "a-1b.http"
 @contextmanager
 def worker(proxy, name):
     """Run a worker of the app web that answers with its name."""
-    backend = Path(f"{proxy.folder}{CONFIG}").read_text().partition("\nbackend app-web\n")[2]
-    address, port = re.search(rf"server {name} (\S+):(\d+)", backend).groups()
 
     def answer(client):
         client.recv(4096)
         client.sendall(f"HTTP/1.0 200 OK\r\nContent-Length: {len(name)}\r\n\r\n{name}".encode())
 
-    listener = serve(socket.create_server((address, int(port))), answer)
+    listener = serve(socket.create_server(proxy.address_of("web", name)), answer)
     try:
         yield
     finally:

@@ -7,14 +7,13 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from dataclasses import dataclass
 from http.client import HTTPConnection
-from pathlib import Path
 from time import sleep
 
 import pytest
 
 from colonnade.components.local_proxy.api import GATE_HEADER, gate_password
 from tests.lua.members import serve
-from tests.lua.proxy import CONFIG, until
+from tests.lua.proxy import until
 
 pytestmark = pytest.mark.lab
 SLOW, FAST = 0.2, 0.002
@@ -43,13 +42,13 @@ class Worker:
 @pytest.fixture
 def workers(proxy):
     """By app and server. The readiness of b and c is that of a: its port listens on all addresses."""
-    config, started = Path(f"{proxy.folder}{CONFIG}").read_text(), {}
+    started = {}
+    for server in "bc":
+        proxy.start_relay(server)
     for app in ("web", "api"):
         for server in "abc":
-            backend = config.partition(f"\nbackend app-{app}\n")[2]
-            address, port = re.search(rf"server {server}-1\.http (\S+):(\d+)", backend).groups()
             worker = started[app, server] = Worker(server)
-            worker.listener = serve(socket.create_server((address, int(port))), worker.answer)
+            worker.listener = serve(socket.create_server(proxy.address_of(app, f"{server}-1.http")), worker.answer)
     await_workers(proxy)
     yield started
     for worker in started.values():

@@ -18,6 +18,7 @@ from colonnade.model.site import Site
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
 from colonnade.upgrade.app_units import has_app_units, without_app_units
+from colonnade.upgrade.plain_requests import sends_plain_requests, start_relays_first
 from colonnade.upgrade.program_modules import has_program_modules, remove_modules_last
 from colonnade.upgrade.shared_cache import convert_shared_cache, runs_shared_cache
 from colonnade.upgrade.steps.app_units import adopt_apps
@@ -65,6 +66,7 @@ MIGRATIONS = (
         needs_all_servers=True,
     ),
     Migration(3, "the modules of each program become an archive", has_program_modules, replan=remove_modules_last),
+    Migration(4, "requests to a command or an image get TLS", sends_plain_requests, replan=start_relays_first),
 )
 
 

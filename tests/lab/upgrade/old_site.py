@@ -45,8 +45,6 @@ command = "python3 -m http.server --bind 127.0.0.1 9777"
 @contextmanager
 def old_site(commit: str, folder: Path) -> Iterator[LabSite]:
     """With the release's command. UPGRADE_SPEC=readme gives the newest release the spec of its README."""
-    if os.geteuid() != 0:
-        pytest.fail("lab tests need root: sudo make test")
     release = check_out(commit, folder / "release")
     site = LabSite(folder / "site/trio/colonnade.toml", command_of(release))
     if commit in (FIRST_FORMAT, SECOND_FORMAT):
@@ -55,15 +53,25 @@ def old_site(commit: str, folder: Path) -> Iterator[LabSite]:
         shutil.copytree(release / "examples/guestbook", site.spec.parent, ignore=shutil.ignore_patterns("*.toml"))
         {"init": _from_init, "readme": _from_readme}[os.environ.get("UPGRADE_SPEC", "init")](site, release)
         renamed(site.spec)
+    with set_up_by_release(site):
+        yield site
+
+
+@contextmanager
+def set_up_by_release(site: LabSite) -> Iterator[None]:
+    """Applies and deploys the site with its own command. The folder above the spec's has the site's files alone."""
+    if os.geteuid() != 0:
+        pytest.fail("lab tests need root: sudo make test")
+    files = site.spec.parents[1]
     # The machines are this version's, so that all tests share one image. Its state files go to a copy of the site.
-    twin = LabSite(shutil.copytree(folder / "site", folder / "twin") / "trio/colonnade.toml")
+    twin = LabSite(shutil.copytree(files, files.with_name("twin")) / site.spec.relative_to(files))
     twin.lab("down")
     try:
         lab.up(replace(spec_of(twin.session), state=site.state), print)
         site.run("apply", "-e", "lab", "--yes")
         site.run("deploy", "-e", "lab")
         site.await_verdict()
-        yield site
+        yield
     finally:
         complete(site.connections.close())
         twin.lab("down")

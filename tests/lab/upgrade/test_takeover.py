@@ -76,7 +76,7 @@ def store_data(old: LabSite, commit: str) -> Stored:
 
 def upgrade(site: LabSite, commit: str) -> None:
     plan, is_newest = read_plan(site), commit not in MIGRATIONS
-    assert {title.partition(":")[0] for title in plan["migrations"]} - {"3"} == MIGRATIONS.get(commit, set())
+    assert {title.partition(":")[0] for title in plan["migrations"]} - {"3", "4"} == MIGRATIONS.get(commit, set())
     assert ("requests can fail" in plan["interruption"]) != is_newest, plan["interruption"]
     if is_newest:
         assert not plan["refusals"] and not plan["migrations"]

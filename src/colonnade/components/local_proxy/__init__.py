@@ -6,9 +6,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import cache, lru_cache
 
+from colonnade.components.local_proxy import relay
 from colonnade.components.local_proxy.alerts import alerts
 from colonnade.components.local_proxy.options import LocalProxyOptions
 from colonnade.components.local_proxy.paths import (
+    CA,
     CANCEL_SOCKETS,
     CONFIG,
     PATRONI_SOCKET,
@@ -29,7 +31,7 @@ from colonnade.components.local_proxy.scripts import (
 )
 from colonnade.components.local_proxy.session_logins import session_logins
 from colonnade.components.local_proxy.subsets import subset, subset_of
-from colonnade.components.local_proxy.worker_members import worker_members, worker_rows
+from colonnade.components.local_proxy.worker_members import relay_sections, worker_members, worker_rows
 from colonnade.components.nginx.api import NginxOptions
 from colonnade.components.pgbouncer.api import ENDPOINTS_USER, PGBOUNCER_USER
 from colonnade.components.shared.cache_socket import cache_folder, cache_socket
@@ -69,7 +71,6 @@ from colonnade.model.resources import Directory, File, Package, Resource, Task, 
 from colonnade.model.site import Role, Server, Site, apps_with_uploads
 from colonnade.onhost.lib.unit_names import slot_of
 
-CA = "/etc/colonnade/tls/endpoints/ca.crt"
 UNIT = "/etc/systemd/system/colonnade-endpoints.service"
 SOCKETS_DROP_IN = f"{UNIT}.d/50-sockets.conf"
 WEIGHT_DROP_IN = f"{UNIT}.d/60-weight.conf"
@@ -102,6 +103,9 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
         # With uploads the primary announces a switchover there.
         allow = (Role.WEB, Role.APP, *((Role.DB,) if apps_with_uploads(site) else ()))
         yield Listener("endpoints", "readiness", server.name, READINESS_PORT, allow=allow)
+    if server.has(Role.APP):
+        # Also without such an app in the spec: the live release may still be an image.
+        yield Listener("endpoints", "relay", server.name, relay.PORT, allow=(Role.WEB,))
     yield Certificate(
         component="endpoints",
         server=server.name,
@@ -136,10 +140,12 @@ def config(
     number: int = 0,
     own_replica: bool = False,
     own_database: bool = False,
+    own_relay: str = "",
 ) -> str:
     """Render HAProxy's configuration.
 
-    It is the same on all servers that agree in their roles, their threads, and the subset of app servers they use.
+    It is the same on all servers that agree in their roles, their threads, and the subset of app servers they use,
+    unless a web server has a relay too. `own_relay` then names it.
     """
     site = layout.site
     return render(
@@ -150,11 +156,13 @@ def config(
         databases=layout.with_role(Role.DB) if app_role else (),
         caches=layout.with_role(Role.CACHE) if app_role else (),
         cached=[(app, layout.vault.password(purpose(app, HEALTH))) for app in site.apps],
-        apps=[(app, worker_rows(layout, app)) for app in site.apps] if web_role else (),
+        apps=[(app, worker_rows(layout, app, own_relay)) for app in site.apps] if web_role else (),
         marking_apps=marking_apps(site),
         admission_rules=ADMISSION_RULES_LUA,
         has_room_for_streams=has_room_for_streams,
         tls_variants=layout.tls_variants,
+        relay=relay,
+        relayed_apps=[app.name for app in site.apps if relay.is_relayed(layout, app)],
         used=subset(site, number),
         all_app_servers=frozenset(server.name for server in site.general_app_servers),
         worker_cookie=WORKER_COOKIE,
@@ -220,9 +228,11 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     own_replica = has_own_replica(layout, server)
     own_database = has_own_database(layout.site, server)
     is_app_server = server.has(Role.APP)
-    configuration = config(layout, is_app_server, server.has(Role.WEB), threads, number, own_replica, own_database)
+    is_web_server, own_sections = server.has(Role.WEB), relay_sections(layout, server)
+    own_relay = server.name if own_sections and is_web_server else ""
+    configuration = config(layout, is_app_server, is_web_server, threads, number, own_replica, own_database, own_relay)
     if is_app_server:
-        configuration += reader_sections(layout, CA)
+        configuration += reader_sections(layout, CA) + own_sections
     files = open_files(layout, server).value
     make_folders = make_socket_folders(layout.site) if is_app_server else ()
     return common_resources(configuration, certificate_paths, tuple(lua_scripts(layout, server)), files, make_folders)

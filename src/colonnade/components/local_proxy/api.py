@@ -1,19 +1,23 @@
 """What other code may import of this component."""
 
 from colonnade.components.local_proxy import (
+    DRAINED,
     GATE_HEADER,
     NAME,
     NO_WORKER,
     USER,
     WORKER_COOKIE,
     gate_password,
+    relay,
     worker_drains,
 )
-from colonnade.components.local_proxy.paths import SOCKET
+from colonnade.components.local_proxy.paths import CONFIG, SOCKET
 from colonnade.components.local_proxy.scripts import LOGIN_LUA
-from colonnade.components.local_proxy.worker_members import drainable_servers
+from colonnade.components.local_proxy.worker_members import drainable_servers, relay_sections
 
 __all__ = [
+    "CONFIG",
+    "DRAINED",
     "GATE_HEADER",
     "LOGIN_LUA",
     "NAME",
@@ -23,5 +27,7 @@ __all__ = [
     "WORKER_COOKIE",
     "drainable_servers",
     "gate_password",
+    "relay",
+    "relay_sections",
     "worker_drains",
 ]

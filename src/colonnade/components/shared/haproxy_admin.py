@@ -50,7 +50,7 @@ class Backend:
     socket: str
     file: str
     config: str = ""
-    """HAProxy's configuration, where its ports count instead of the members': only an apply knows those of workers."""
+    """HAProxy's configuration, where its ports and TLS count instead of the members': only an apply knows those."""
 
     @property
     def commands(self) -> tuple[str, str, str, str]:

@@ -44,18 +44,27 @@ def set_servers(file: str, pattern: str, states: str, config: str, backend: str,
     with lock:
         # The first line is the version of the format.
         lines = [line for line in text_or_empty(file).splitlines() if not re.match(pattern, line)] or ["1"]
-        ports = server_ports(text_or_empty(config), backend) if states else {}
+        configured = server_lines(text_or_empty(config), backend) if states else {}
         for fields in map(str.split, states.splitlines()):
-            fields[18] = ports.get(fields[3], fields[18])
+            if words := configured.get(fields[3]):
+                fields[18], fields[20], fields[21] = connection_fields(words)
             lines.append(" ".join(fields))
         write_atomically(file, "\n".join(lines) + "\n")
         tell_haproxy(socket, commands)
 
 
-def server_ports(config: str, backend: str) -> dict[str, str]:
-    """Returns the port of each server that HAProxy's configuration has in the backend."""
+def server_lines(config: str, backend: str) -> dict[str, list[str]]:
+    """Returns the words after the name of each server that HAProxy's configuration has in the backend."""
     section = re.search(rf"^backend {re.escape(backend)}(?!\S).*((?:\n(?![a-z]).*)*)", config, re.MULTILINE)
-    return dict(re.findall(r"^ +server +(\S+) +\S*:(\d+)", section[1], re.MULTILINE)) if section else {}
+    lines = re.findall(r"^ +server +(\S+) +(.+)", section[1], re.MULTILINE) if section else []
+    return {name: rest.split() for name, rest in lines}
+
+
+def connection_fields(words: list[str]) -> tuple[str, str, str]:
+    """Returns a server's port, use of TLS and port of checks, as the state file has them. They replace the line's."""
+    check_port = words[words.index("port") + 1] if "port" in words else "0"
+    port = check_port if words[0].startswith("unix@") else words[0].rpartition(":")[2]
+    return port, str(int("ssl" in words)), check_port
 
 
 def tell_haproxy(socket: str, commands: str) -> None:

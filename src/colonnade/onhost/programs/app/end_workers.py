@@ -17,6 +17,7 @@ from contextlib import contextmanager, nullcontext
 from colonnade.onhost.lib.files import remove
 from colonnade.onhost.lib.unit_names import AppUnit
 
+PROXY_USER = "colonnade-endpoints"
 PAUSE = 0.25
 STEP = 0.2
 """Seconds between two groups of connections that are closed."""
@@ -31,7 +32,7 @@ def main(verb: str, folder: str, app: str, seconds: str, closing: str, code: str
     units = {name: AppUnit(app, instance=name).service for name in names}
     ports = [port(folder, app, name) for name in names]
     end = time.monotonic() + float(seconds)
-    with closed_to_other_servers(ports) if verb == "stop" else nullcontext():
+    with closed_to_web_servers(ports) if verb == "stop" else nullcontext():
         wait_until_closed(ports, end - float(closing))
         if code == "code":
             chosen = [units[name] for name in names if verb == "stop" or not is_retired(folder, name)]
@@ -48,15 +49,20 @@ def main(verb: str, folder: str, app: str, seconds: str, closing: str, code: str
 
 
 @contextmanager
-def closed_to_other_servers(ports: list[int]) -> Iterator[None]:
+def closed_to_web_servers(ports: list[int]) -> Iterator[None]:
     """Refuses new connections to these ports: a web server that was away does not know that they are drained.
 
     The kernel removes a table with the flag `owner` when its nft ends, so the rule cannot outlive this program's unit.
     """
     numbers = ", ".join(map(str, ports))
-    rule = f"iif != lo tcp dport {{ {numbers} }} tcp flags syn / syn,ack reject with tcp reset"
-    chain = f"chain input {{ type filter hook input priority filter + 1; {rule}; }}"
-    table = f"add table inet colonnade_retired_{ports[0]} {{ flags owner; {chain}; }}"
+    refuse = f"tcp dport {{ {numbers} }} tcp flags syn / syn,ack reject with tcp reset"
+    # The relay connects for other servers.
+    sources = {"input": "iif != lo", "output": f'oif lo meta skuid "{PROXY_USER}"'}
+    chains = "".join(
+        f"chain {hook} {{ type filter hook {hook} priority filter + 1; {source} {refuse}; }}; "
+        for hook, source in sources.items()
+    )
+    table = f"add table inet colonnade_retired_{ports[0]} {{ flags owner; {chains}}}"
     # nft would write its history to HOME.
     command = ["env", "HOME=/nonexistent", "nft", "--interactive"]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True) as nft:
