@@ -31,7 +31,8 @@ class Worker:
     def answer(self, client):
         is_page = b" /page " in client.recv(4096)
         sleep(self.seconds if is_page else 0)
-        client.sendall(f"HTTP/1.0 {self.status if is_page else 200} X\r\n\r\n{self.server}".encode())
+        status = self.status if is_page else 200
+        client.sendall(f"HTTP/1.0 {status} X\r\nContent-Length: {len(self.server)}\r\n\r\n{self.server}".encode())
 
     def stop(self):
         if self.listener:
