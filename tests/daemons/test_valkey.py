@@ -173,12 +173,14 @@ def test_the_cache_hands_over_restarts_and_goes_on_alone(root, tmp_path, monkeyp
         assert first.run(f"{ASK_SENTINEL} SENTINEL CKQUORUM web").startswith("OK")
         assert await_primary(members) == second
 
-        # A primary with much to load lets a replica take over.
-        second.run("fallocate -l 40M /var/lib/valkey/apps/web/large")
+        # A primary that is back at once lets a replica take over, since its file may lack the last writes.
+        assert second.run(f"{ASK} web", b"SET last kept\nWAIT 1 0\n").split()[0] == "OK"
         kill(second, "valkey")
+        second.run("truncate -s 0 /var/lib/valkey/apps/web/*/*.incr.aof")
         start_valkey(second)
         assert not is_primary(second)
         third = await_primary(members)
+        assert third.run(f"{ASK} web GET last") == "kept"
 
         survivor = next(member for member in members if member != third)
         for member in members:
@@ -224,7 +226,7 @@ def test_a_hand_over_shows_the_clients_of_the_proxy_no_error_and_loses_no_task(r
         first.start("clients", "python3 /run/clients.py")
 
         def has_clients():
-            return "cmd=lpush" in primary.run(f"{ASK} web CLIENT LIST USER web")
+            return "cmd=wait" in primary.run(f"{ASK} web CLIENT LIST USER web")
 
         for _ in range(2):
             until(has_clients, "the producer does not reach the primary")

@@ -13,6 +13,7 @@ from colonnade.components.shared.concurrency import room, web_servers_part, work
 from colonnade.components.shared.postgres.options import confirming_servers
 from colonnade.components.shared.postgres.paths import SOCKET as POSTGRES_SOCKET
 from colonnade.components.shared.rendering import render
+from colonnade.components.valkey.api import keeps_writes
 from colonnade.model.app import App
 from colonnade.model.layout import Layout, Listener
 from colonnade.model.resources import File
@@ -21,6 +22,7 @@ from colonnade.model.site import Role, Server, Site
 ON_EVERY_SERVER = ("wait", "checks", "one-primary", "replicas", "sessions", "replaced")
 LOGIN_LUA = f"{ROOT}/login.lua"
 BARRIER_LUA = f"{ROOT}/barrier.lua"
+WRITE_BARRIER_LUA = tuple(f"{ROOT}/{name}.lua" for name in ("valkey-commands", "valkey-answers", "write-barrier"))
 OWN_REPLICA_LUA = f"{ROOT}/own-replica.lua"
 SHARES_LUA = (f"{ROOT}/share-rule.lua", f"{ROOT}/shares.lua")
 PAGE_VERSIONS_LUA = f"{ROOT}/page-versions.lua"
@@ -70,6 +72,8 @@ def lua_scripts(layout: Layout, server: Server) -> Iterable[File]:
     yield from _common_scripts(has_regular_probes(layout), has_barrier=bool(databases))
     if databases:
         yield _barrier_script(databases)
+    if server.has(Role.APP) and len(layout.with_role(Role.CACHE)) > 1:
+        yield from _write_barrier_scripts(layout)
     if has_own_replica(layout, server):
         yield File(OWN_REPLICA_LUA, render("local_proxy", OWN_REPLICA_LUA, name=server.name))
     if server.has(Role.WEB) and server.has(Role.APP) and has_shares(layout.site):
@@ -122,6 +126,14 @@ def _share_scripts() -> tuple[File, ...]:
 def _barrier_script(databases: int) -> File:
     settings = {"confirmations": confirming_servers(databases), "patience": QUEUE_SECONDS}
     return File(BARRIER_LUA, render("local_proxy", BARRIER_LUA, position_sockets=POSITION_SOCKETS, **settings))
+
+
+@lru_cache(maxsize=16)
+def _write_barrier_scripts(layout: Layout) -> tuple[File, ...]:
+    apps = [app for app in layout.site.apps if keeps_writes(layout.site, app)]
+    # With the primary they are a majority, so any majority of Sentinels reaches one of them.
+    replicas = len(layout.with_role(Role.CACHE)) // 2
+    return tuple(File(path, render("local_proxy", path, apps=apps, replicas=replicas)) for path in WRITE_BARRIER_LUA)
 
 
 @lru_cache

@@ -99,12 +99,16 @@ ETCD_HEARTBEAT = ETCD_ELECTION / 5
 # Valkey and Sentinel
 
 CACHE_PRIMARY_DOWN = PAUSE + 1
-"""Sentinel replaces a primary that leaves a ping unanswered for so long. That can lose writes, so a pause must pass."""
+"""Sentinel replaces a primary that leaves a ping unanswered for so long. That ends connections, so a pause must pass."""
 CACHE_REPLICA_LAG = PAUSE + 1
 """A primary refuses writes when no replica has reported for so long. They report once a second.
 
 No longer than `CACHE_PRIMARY_DOWN`: a partitioned primary must refuse writes by the time that another one takes them.
 """
+CACHE_BRIEFLY_DOWN = 1.2
+"""A silent primary fails two checks of a proxy within 2.7 s. If it passes again so soon, no Sentinel has missed it."""
+CACHE_FAILOVER = 4
+"""From Sentinel's decision until the replicas have left the former primary (2 s), and the proxies have noticed."""
 CACHE_REPLICATION_SILENCE = 10
 """Then a replica connects again. The primary pings it once a second."""
 CACHE_KEEPALIVE = 10

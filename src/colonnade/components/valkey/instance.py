@@ -14,7 +14,7 @@ from colonnade.components.valkey.options import ValkeyOptions
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.resources import Directory, File, Resource, Unit, User
-from colonnade.model.site import Server
+from colonnade.model.site import Role, Server, Site
 from colonnade.onhost.lib.valkey import ASK, ROOT
 
 DATA = "/var/lib/valkey"
@@ -28,6 +28,16 @@ CONFIG, LIVE, ACL = "valkey.conf", "live.conf", "users.acl"
 def unit(app: App) -> str:
     """Returns the app's instance of Debian's template unit."""
     return f"valkey-server@{app.name}.service"
+
+
+def policy(site: Site, app: App) -> str:
+    """Returns the rule by which the app's Valkey drops keys when it is full."""
+    return "noeviction" if app.cache.queue else app.cache.policy or site.option(ValkeyOptions).policy
+
+
+def keeps_writes(site: Site, app: App) -> bool:
+    """Returns whether an acknowledged write must survive a failure. It need not in a cache that may drop keys."""
+    return policy(site, app) == "noeviction"
 
 
 def hashes(layout: Layout, purpose: str) -> str:
@@ -53,7 +63,8 @@ def resources(layout: Layout, server: Server, app: App) -> Iterable[Resource]:
         "hashes": lambda user: hashes(layout, users.purpose(app, user)),
         "replication_password": layout.vault.password(users.purpose(app, users.REPLICATION)),
         "memory": limit,
-        "policy": "noeviction" if app.cache.queue else app.cache.policy or layout.site.option(ValkeyOptions).policy,
+        "policy": policy(layout.site, app),
+        "has_only_copy": keeps_writes(layout.site, app) and len(layout.with_role(Role.CACHE)) == 1,
     }
     write = partial(File, group=account, mode=0o640)
     yield write(f"{folder}/{CONFIG}", render("valkey", f"{TEMPLATES}/{CONFIG}", **context))

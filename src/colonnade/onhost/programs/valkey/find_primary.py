@@ -22,8 +22,9 @@ from colonnade.onhost.programs.valkey.settings import (
     writes_without_replica,
 )
 
-LARGE_MEGABYTES = 32
 CURRENT_MILLISECONDS = 10_000
+# Sentinel chooses the replica with the most writes. For that it asks each replica anew, unless it has within a second.
+FRESH_OFFSETS_SECONDS = 1.1
 
 
 def main(app: str) -> None:
@@ -41,7 +42,7 @@ def main(app: str) -> None:
 
 
 def find_primary(settings: Settings, app: str) -> str:
-    """Returns the primary's address. If it is this server and has much data, first tries a failover to a replica."""
+    """Returns the primary's address. If it is this server, first tries a failover to a replica."""
     if settings["members"] == [settings["address"]]:
         return settings["address"]
     for _ in range(20):
@@ -51,19 +52,28 @@ def find_primary(settings: Settings, app: str) -> str:
     else:
         # No Sentinel answers: this is the first start of the site.
         return first_primary(settings)
-    # A primary that has crashed is back within a second, unless it has much to load. Then its replicas would copy it
-    # all, too.
-    if (
-        primary == settings["address"]
-        and is_large(f"{settings['data']}/apps/{app}")
-        and has_current_replica(ask_sentinel("REPLICAS", app))
-        and has_begun_failover(ask_sentinel("FAILOVER", app))
-    ):
-        for _ in range(50):
-            time.sleep(0.2)
-            if (successor := ask_for_primary(settings, app)) not in ("", primary):
-                return successor
-    return primary
+    if primary != settings["address"]:
+        return primary
+    return find_successor(settings, app) or primary
+
+
+def find_successor(settings: Settings, app: str) -> str:
+    """Has a replica take over from this server, and returns its address. Empty if no replica can.
+
+    The append-only file of a primary that has crashed may lack acknowledged writes, and replicas would copy that loss.
+    """
+    # After a boot, this server's own Sentinel knows nothing of the replicas yet.
+    hosts = [host for host in settings["members"] if has_current_replica(ask_sentinel("REPLICAS", app, host=host))]
+    if not hosts:
+        return ""
+    time.sleep(FRESH_OFFSETS_SECONDS)
+    has_begun = False
+    for _ in range(50):
+        if (successor := ask_for_primary(settings, app)) not in ("", settings["address"]):
+            return successor
+        has_begun = has_begun or any(has_begun_failover(ask_sentinel("FAILOVER", app, host=host)) for host in hosts)
+        time.sleep(0.2)
+    return ""
 
 
 def ask_for_primary(settings: Settings, app: str) -> str:
@@ -82,16 +92,10 @@ def has_current_replica(answer: str) -> bool:
     return any(0 <= int(replica["master-link-down-time"]) < CURRENT_MILLISECONDS for replica in healthy)
 
 
-def is_large(folder: str) -> bool:
-    """Returns whether the folder holds at least LARGE_MEGABYTES."""
-    usage = subprocess.run(["du", "-sm", folder], stdout=subprocess.PIPE).stdout.split()
-    return bool(usage) and int(usage[0]) >= LARGE_MEGABYTES
-
-
 def repair_append_only_file(settings: Settings, app: str) -> None:
     """Cuts off, once after a boot, the zeros that a power cut can leave. Valkey would refuse them at each start.
 
-    They stand for the writes of its last second.
+    They stand for writes that were not yet flushed.
     """
     manifest = f"{settings['data']}/apps/{app}/appendonlydir/appendonly.aof.manifest"
     checked = f"/run/colonnade-valkey-{app}.checked"
