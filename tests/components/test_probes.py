@@ -116,6 +116,8 @@ def test_a_missing_volume_is_no_progress_to_wait_for() -> None:
     ("text", "status", "words"),
     [
         ("# Replication\r\nrole:master\r\nconnected_slaves:2\r\n", "ok", "primary with 2 replicas"),
+        ("role:master\r\nconnected_slaves:0\r\n", "ok", "primary, keeps the only copy"),
+        ("role:master\nconnected_slaves:0\nmin_slaves_good_slaves:0", "ok", "primary with 0 replicas, refuses writes"),
         ("role:slave\r\nmaster_host:10.0.0.41\r\nmaster_link_status:up\r\n", "ok", "replica"),
         ("role:slave\r\nmaster_link_status:down\r\n", "degraded", "replica without its primary"),
         ("NOAUTH Authentication required.\n", "down", "valkey does not answer"),

@@ -23,7 +23,7 @@ class Operation:
     """One request of one client. A client has one operation at a time.
 
     `kind` begins with the workload: `http.get`, `http.post`, `ledger.add`, `append.txn`, `session.write`,
-    `session.read`, `primaries.commit`, `files.write`.
+    `session.read`, `primaries.commit`, `files.write`, `tasks.push`.
     """
 
     client: str

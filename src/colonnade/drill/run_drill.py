@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 
 from colonnade.components.shared.postgres.options import has_read_barrier
+from colonnade.components.valkey.api import keeps_writes
 from colonnade.drill.definition import Drill
 from colonnade.drill.error_budget import within_budget
 from colonnade.drill.fault.inject import FaultRun, Injector, injected_fault
@@ -26,7 +27,7 @@ from colonnade.drill.preconditions import require_no_failures
 from colonnade.drill.recorder import Recorder
 from colonnade.drill.schedule import Planned
 from colonnade.drill.site_load import load
-from colonnade.drill.sql.routes import Routes, open_routes
+from colonnade.drill.sql.routes import Route, Routes, open_routes
 from colonnade.drill.status_watch import fully_redundant, has_recovered
 from colonnade.drill.streams.connections import held, open_connections
 from colonnade.drill.target import DrillTarget
@@ -36,6 +37,7 @@ from colonnade.drill.workload.context import Context
 from colonnade.drill.workload.copies import read_copies
 from colonnade.drill.workload.files import written_files
 from colonnade.drill.workload.schema import prepare, remove
+from colonnade.drill.workload.tasks import queued_tasks
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.progress import server_lines
@@ -123,6 +125,7 @@ class DrillRun:
                     running(visitors, self.recorder.operation) as process,
                     self._workloads(routes),
                     written_files(self.target, clock, self.recorder.operation) as files,
+                    queued_tasks(self._context(routes), self._task_routes(routes)) as tasks,
                 ):
                     begun = clock.now()
                     await asyncio.sleep(self.drill.before)
@@ -130,7 +133,7 @@ class DrillRun:
                     require_no_failures(self.recorder.operations)
                     await self._watch_error_budget(self._inject_all(begun, routes))
                 self.log("reading every copy of the database")
-                self.recorder.final |= {"ledger": await read_copies(routes), "files": files}
+                self.recorder.final |= {"ledger": await read_copies(routes), "files": files, "tasks": tasks}
                 self._require_healthy()
                 return headroom(process.summary)
             finally:
@@ -156,14 +159,22 @@ class DrillRun:
             del workloads["primaries"]
         return (*workloads.values(), READ_BACK) if reads_back else tuple(workloads.values())
 
+    def _context(self, routes: Routes) -> Context:
+        return Context(routes, self.recorder.clock, self.recorder.operation, self.seed, CLIENTS, RATE)
+
+    def _task_routes(self, routes: Routes) -> list[Route]:
+        """Returns the routes to Valkey, or none where it may lose tasks: as a cache, or when several servers fail."""
+        is_single_failure = len({planned.fault.server for planned in self.schedule}) <= 1
+        is_promised = is_single_failure and keeps_writes(self.target.site, self.target.app)
+        return list(routes.caches.values()) if is_promised else []
+
     @asynccontextmanager
     async def _workloads(self, routes: Routes) -> AsyncIterator[None]:
         """Runs all SQL workloads during the block."""
         until = asyncio.Event()
         async with asyncio.TaskGroup() as group:
             for workload in self._chosen_workloads():
-                context = Context(routes, self.recorder.clock, self.recorder.operation, self.seed, CLIENTS, RATE)
-                group.create_task(workload.run(context, until))
+                group.create_task(workload.run(self._context(routes), until))
             if self.drill.data:
                 group.create_task(bulk.write(routes, self.drill.data, until))
             try:

@@ -110,11 +110,12 @@ def test_what_nobody_could_send_has_failed() -> None:
     assert {operation.detail for operation in failed} == {"no connection to any app server"}
 
 
-def test_what_was_in_flight_is_unknown() -> None:
+def test_what_was_in_flight_is_unknown_and_is_sent_once_more() -> None:
     async def broken(connection: FakeConnection, query: str, args: tuple[object, ...]) -> Any:
         raise GONE
 
     operations = play(ledger.run, [FakeRoute("app1", broken)], seconds(0.1))
     assert {operation.result for operation in operations} == {Result.UNKNOWN}
+    assert numbers(operations) == sorted(2 * list(range(1, len(operations) // 2 + 1)))
     # Each goes on as somebody else.
     assert len({operation.client for operation in operations}) == len(operations)

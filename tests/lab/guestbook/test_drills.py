@@ -25,7 +25,7 @@ def test_a_killed_worker_and_a_killed_primary_lose_nothing(guestbook: LabSite, t
         assert run["error"] == ""
         assert all(each["injected"] is not None for each in run["injections"])
         checked = {finding["checker"]: finding for finding in run["findings"]}
-        assert {"http", "ledger", "append", "session", "primaries"} <= checked.keys()
+        assert {"http", "ledger", "append", "session", "primaries", "tasks"} <= checked.keys()
         wrong = {name: found for name, found in checked.items() if found["verdict"] == "fail"}
         assert not wrong
         assert run["looks"][-1]["verdict"] == "serving"

@@ -51,6 +51,7 @@ class Run:
     @property
     def phantom(self) -> set[str]:
         refused = {operation.key for operation in self.of("ledger.add", Result.FAIL)}
+        refused -= {operation.key for operation in self.of("ledger.add", Result.UNKNOWN)}
         return refused & frozenset.union(*self.copies.values())
 
 

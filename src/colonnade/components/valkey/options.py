@@ -23,5 +23,6 @@ class ValkeyOptions(Table):
     policy: Policy = Field(
         "noeviction",
         description="The rule by which Valkey drops keys when a cache is full. `noeviction` drops none, and refuses "
-        "writes. The `volatile` rules drop only keys that expire, which include sessions and locks.",
+        "writes. The `volatile` rules drop only keys that expire, which include sessions and locks. With any "
+        "rule but `noeviction`, a failover can lose the last writes.",
     )

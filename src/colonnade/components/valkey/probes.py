@@ -29,9 +29,10 @@ def _read_replication_info(output: Output) -> Result:
     if role == "master":
         replicas = info.get("connected_slaves", "0").strip()
         alone = "alone" if replicas == "0" and "min_slaves_good_slaves" not in info else None
+        refuses = ", refuses writes" if info.get("min_slaves_good_slaves", "").strip() == "0" else ""
         return (
             Status.OK,
-            f"primary with {counted(int(replicas), 'replica')}",
+            "primary, keeps the only copy" if alone else f"primary with {counted(int(replicas), 'replica')}{refuses}",
             ProbeFacts(role="primary", serves=alone, details={"replicas": replicas}),
         )
     linked = info.get("master_link_status", "").strip() == "up"

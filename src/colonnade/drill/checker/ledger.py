@@ -1,6 +1,6 @@
-"""Ledger: was every acknowledged entry kept, and did no failed one come in? The same is asked of files.
+"""Ledger: was every acknowledged entry kept, and did no failed one come in? The same is asked of files and tasks.
 
-Each `ledger.add` and each `files.write` has a key of its own. After the site has healed everything is read, in each
+Each entry, file and task has a key of its own. After the site has healed everything is read, in each
 place where it is kept. Jepsen's `set` checker.
 """
 
@@ -28,6 +28,7 @@ class Kept:
 
 ENTRIES = Kept("ledger", "entry", "entries")
 FILES = Kept("files", "file", "files")
+TASKS = Kept("tasks", "task", "tasks")
 
 
 @dataclass(frozen=True, slots=True)

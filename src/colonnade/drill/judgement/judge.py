@@ -10,8 +10,8 @@ from colonnade.drill.judgement.budget import Budget, measures
 from colonnade.drill.judgement.measure import numbers
 from colonnade.drill.judgement.verdict import Finding, Measure, Verdict
 
-# What was written to the cache within this time before its primary was lost may be lost with it: replication there is
-# asynchronous (docs/drills.md).
+# What was written to the cache within this time before its primary was lost may be lost with it, if the cache may drop
+# keys or several servers fail. In all other cases the checker `tasks` allows no loss.
 CACHE_GRACE = 1.0
 # Cut off from its replicas alone, it is still asked until it refuses writes itself: it hears of them once a second, and
 # misses them after 4 whole ones (min-replicas-max-lag). An application on its own server reaches it in any cut.
@@ -34,6 +34,7 @@ def _findings(history: History, final: Final, budget: Budget) -> Iterator[Findin
         "http": lambda: http.check(history, budget.window),
         "ledger": lambda: ledger.check(history, final.get("ledger", {})),
         "files": lambda: ledger.check(history, final.get("files", {}), ledger.FILES),
+        "tasks": lambda: ledger.check(history, final.get("tasks", {}), ledger.TASKS),
         "append": lambda: append.check(history),
         "session": lambda: session.check(history, CACHE_GRACE, CACHE_DETECTION_SECONDS),
         "primaries": lambda: primaries.check(history),

@@ -12,6 +12,7 @@ from pathlib import Path
 from colonnade.components.patroni.api import POSTGRES_PORT
 from colonnade.components.shared.postgres.clients import PORTS, Client
 from colonnade.components.shared.postgres.paths import SOCKETS
+from colonnade.components.valkey.api import purpose
 from colonnade.drill.sql.driver import Connection, connect
 from colonnade.drill.sql.relay import PORT, SqlRelay, open_relay
 from colonnade.errors import Exit, UserError
@@ -50,6 +51,8 @@ class Routes:
     """As the app: by PgBouncer on each app server, to whichever database server is the primary."""
     databases: Mapping[str, Route]
     """As `postgres`: by each database server's own socket, to that server and no other."""
+    caches: Mapping[str, Route] = field(default_factory=dict)
+    """As the app: by the local proxy on each app server, to Valkey's primary."""
 
     def disconnect(self, server: str) -> None:
         """Drops the routes through a server that is about to be lost. Their clients give up at once, and pause."""
@@ -67,7 +70,7 @@ class Routes:
         return [route for route in self.apps.values() if route.relay.up.is_set()]
 
     def _relays_on(self, server: str) -> list[SqlRelay]:
-        return [routes[server].relay for routes in (self.apps, self.databases) if server in routes]
+        return [routes[server].relay for routes in (self.apps, self.databases, self.caches) if server in routes]
 
 
 @asynccontextmanager
@@ -76,7 +79,7 @@ async def open_routes(layout: Layout, app: App) -> AsyncIterator[Routes]:
     async with AsyncExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="colonnade-")))
         routes = _routes(layout, app, folder)
-        relays = [route.relay for group in (routes.apps, routes.databases) for route in group.values()]
+        relays = [route.relay for group in (routes.apps, routes.databases, routes.caches) for route in group.values()]
         for relay in relays:
             await stack.enter_async_context(open_relay(relay))
         with suppress(TimeoutError):
@@ -87,7 +90,7 @@ async def open_routes(layout: Layout, app: App) -> AsyncIterator[Routes]:
 
 
 def _routes(layout: Layout, app: App, folder: Path) -> Routes:
-    """Builds a route through each app server's PgBouncer, and a route directly to each database server."""
+    """Builds a route through each app server to PgBouncer and to Valkey, and a route directly to each database server."""
     access, login = layout.site.access, layout.vault.login(app.name, f"postgres/app/{app.name}")
     socket = f"{SOCKETS}/.s.PGSQL.{POSTGRES_PORT}"
 
@@ -99,7 +102,12 @@ def _routes(layout: Layout, app: App, folder: Path) -> Routes:
         relay = SqlRelay(server, access, socket, folder / f"db-{server.name}", user="postgres")
         return Route(relay, "postgres", app.name)
 
+    def to_cache(server: Server) -> Route:
+        relay = SqlRelay(server, access, ("127.0.0.1", app.cache_port), folder / f"cache-{server.name}")
+        return Route(relay, app.name, "0", layout.vault.password(purpose(app)))
+
     return Routes(
         {server.name: by_app(server) for server in layout.with_role(Role.APP)},
         {server.name: by_database(server) for server in layout.with_role(Role.DB)},
+        {server.name: to_cache(server) for server in layout.with_role(Role.APP)},
     )

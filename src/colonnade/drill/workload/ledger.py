@@ -14,7 +14,8 @@ from colonnade.drill.waiting import pause
 from colonnade.drill.workload.context import Context
 
 TABLES = "CREATE TABLE colonnade_drill.ledger (id bigint PRIMARY KEY, client text NOT NULL);"
-ADD = "INSERT INTO colonnade_drill.ledger VALUES ($1, $2)"
+# An entry without an answer is sent again, as a careful sender does. The repeat must not find a row that can be lost.
+ADD = "INSERT INTO colonnade_drill.ledger VALUES ($1, $2) ON CONFLICT DO NOTHING"
 IDS = "SELECT id FROM colonnade_drill.ledger"
 # A commit may take this long, in seconds, before entries wait here for a client: twice what it took in a lab whose
 # computer had ten times as much to do as it could.
@@ -30,11 +31,11 @@ async def run(context: Context, until: asyncio.Event) -> None:
 
     There may be more clients than the context asks for: too few would make a slow commit look like a stall.
     """
-    due = asyncio.PriorityQueue[Entry]()
+    due, repeated = asyncio.PriorityQueue[Entry](), set[int]()
     with context.open_clients("ledger", at_least=ceil(context.rate * SLOW)) as clients:
         async with asyncio.TaskGroup() as group:
             for client in clients:
-                group.create_task(_work(context, client, due, until))
+                group.create_task(_work(context, client, due, repeated, until))
             await _announce(context, due, until)
             for _ in clients:
                 due.put_nowait(END)
@@ -56,7 +57,9 @@ async def _announce(context: Context, due: asyncio.PriorityQueue[Entry], until: 
         due.put_nowait(entry)
 
 
-async def _work(context: Context, client: Client, due: asyncio.PriorityQueue[Entry], until: asyncio.Event) -> None:
+async def _work(
+    context: Context, client: Client, due: asyncio.PriorityQueue[Entry], repeated: set[int], until: asyncio.Event
+) -> None:
     """Adds the entries from the queue to the ledger through one client, and records each result."""
     while await client.ready(until):
         entry = await due.get()
@@ -72,6 +75,9 @@ async def _work(context: Context, client: Client, due: asyncio.PriorityQueue[Ent
         number, name, started = entry[0], client.name, context.clock.now()
         answer = await client.statement(ADD, number, name)
         context.record(name, "ledger.add", str(number), number, entry[1], started, answer)
+        if answer.result is Result.UNKNOWN and entry[0] not in repeated:
+            repeated.add(entry[0])
+            due.put_nowait(entry)
 
 
 def _next(due: asyncio.PriorityQueue[Entry]) -> Entry:
