@@ -20,7 +20,7 @@ from tests.daemons.test_valkey import await_primary, kill, start
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
-LARGE = "0123456789" * 300_000
+LARGE = "-".join(map(str, range(400_000)))
 
 
 class Client:
@@ -120,6 +120,10 @@ def test_clients_get_valkeys_own_answers_and_none_for_a_write_that_a_failover_lo
     ]
     assert client.ask(f"SET large {LARGE}", "GET large", "GETDEL large", "GET a") == ["+OK", LARGE, LARGE, "1"]
     assert client.ask(*["LPUSH tasks a", "BRPOP tasks 0"] * 300) == [":1", ["tasks", "a"]] * 300
+    # Neither Valkey nor the client reads for a while, so the proxy's buffers fill up and wrap around.
+    values = [LARGE[size : 3 * size] for size in range(1, 2500)]
+    site.members["a"].run("pid=$(cat /run/valkey.pid); kill -STOP $pid; (sleep 0.5; kill -CONT $pid) >/dev/null 2>&1 &")
+    assert client.ask(*(f"SET value {value} GET" for value in values)) == ["$-1", *values[:-1]]
     client.send("CLIENT REPLY OFF", "INCR n", "CLIENT REPLY ON", "CLIENT REPLY SKIP", "INCR n", "INCR n")
     assert [client.read(), client.read()] == ["+OK", ":2004"]
     assert other.ask("SUBSCRIBE news") == [["subscribe", "news", ":1"]]
