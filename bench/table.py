@@ -42,6 +42,7 @@ from bench import (
     trial,
     tunnel,
     uploads,
+    valkey,
     watching,
 )
 from bench.command import best, run
@@ -99,6 +100,7 @@ GROWTH: dict[str, Part] = {"apps": growth.app_servers, "replicas": growth.replic
 NAMED: dict[str, Part] = {
     "proxies": path.smallest,
     "connections": connections.compared,
+    "valkey": valkey.compared,
     "one": first_start.one_against_three,
     "age": age.compared,
     "looking": looking.against_release,

@@ -99,7 +99,7 @@ ETCD_HEARTBEAT = ETCD_ELECTION / 5
 # Valkey and Sentinel
 
 CACHE_PRIMARY_DOWN = PAUSE + 1
-"""Sentinel replaces a primary that leaves a ping unanswered for so long. That ends connections, so a pause must pass."""
+"""Sentinel replaces a primary that leaves a ping unanswered for so long. A pause must pass without that."""
 CACHE_REPLICA_LAG = PAUSE + 1
 """A primary refuses writes when no replica has reported for so long. They report once a second.
 

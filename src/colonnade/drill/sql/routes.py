@@ -90,7 +90,7 @@ async def open_routes(layout: Layout, app: App) -> AsyncIterator[Routes]:
 
 
 def _routes(layout: Layout, app: App, folder: Path) -> Routes:
-    """Builds a route through each app server to PgBouncer and to Valkey, and a route directly to each database server."""
+    """Builds routes through each app server to PgBouncer and Valkey, and directly to each database server."""
     access, login = layout.site.access, layout.vault.login(app.name, f"postgres/app/{app.name}")
     socket = f"{SOCKETS}/.s.PGSQL.{POSTGRES_PORT}"
 
