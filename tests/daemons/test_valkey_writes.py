@@ -138,7 +138,7 @@ def test_clients_get_valkeys_own_answers_and_none_for_a_write_that_a_failover_lo
     assert other.ask(f"SET large {LARGE}", "GETDEL large", "QUIT") == ["+OK", LARGE, "+OK"]
 
     # The first client stays with a process that a reload has replaced.
-    site.start_proxy("-sf $(cat /run/proxy.pid)")
+    site.start_proxy(f"-sf {site.proxy.run('cat /run/proxy.pid')}")
     assert client.ask("LPUSH tasks kept") == [":1"]
     writer, repeater, reader = Client(site), Client(site), Client(site)
     site.cut_replication()
