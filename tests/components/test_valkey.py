@@ -11,7 +11,10 @@ import pytest
 from colonnade.apply.plan import make_plan
 from colonnade.components.valkey.memory import shares, text
 from colonnade.model.app import App, Cache
+from colonnade.model.design import Design
+from colonnade.model.resources import File
 from colonnade.model.vault import Vault
+from colonnade.spec import load
 from tests.apply.world import carry_out, machines, read
 from tests.sites import VAULT, design_of, designed, example, file_of
 
@@ -77,3 +80,40 @@ def test_an_app_that_comes_or_goes_stops_no_other_apps_cache() -> None:
             (action, "valkey-server@notes.service"),
         }
         assert [change.target for change in changes if change.stops and change.component == "valkey"] == []
+
+
+def site_of(folder: Path, count: int, cache: str = "") -> Design:
+    addresses = {f"s{number}": f"10.0.0.{number}" for number in range(1, count + 1)}
+    servers = ", ".join(f'{name} = "{address}"' for name, address in addresses.items())
+    placed = f"servers.all = {{ {servers} }}\nservers.cache = {list(addresses)}"
+    app = f'[apps.web]\npath = "."\ncommand = "serve"\n{cache}'
+    (folder / "colonnade.toml").write_text(f'name = "shop"\ndomain = "shop.example.com"\n{placed}\n{app}')
+    return design_of(load(folder / "colonnade.toml").site)
+
+
+@pytest.mark.parametrize(
+    ("count", "cache", "flush", "is_held"),
+    [
+        (1, "", "always", False),
+        (1, 'cache.policy = "allkeys-lru"', "everysec", False),
+        (3, "", "everysec", True),
+        (3, 'cache.policy = "allkeys-lru"', "everysec", False),
+    ],
+)
+def test_a_write_waits_for_the_disk_or_for_replicas_unless_keys_may_be_dropped(tmp_path, count, cache, flush, is_held):
+    files = {file.path: file.content for _, file in site_of(tmp_path, count, cache).servers["s1"].all(File)}
+    assert f"\nappendfsync {flush}\n" in files["/etc/colonnade/valkey/apps/web/live.conf"]
+    assert ('["cache-web"]' in files.get("/etc/colonnade/endpoints/write-barrier.lua", "")) is is_held
+
+
+@pytest.mark.parametrize(
+    ("good", "lags", "passes"), [(2, (0, 1), True), (1, (0,), False), (2, (0, 3), False), (None, (), True)]
+)
+def test_a_primary_of_five_needs_two_replicas_that_have_just_reported(tmp_path, good, lags, passes):
+    files = {file.path: file.content for _, file in site_of(tmp_path, 5).servers["s1"].all(File)}
+    assert "local REPLICAS, WAIT_MILLISECONDS = 2," in files["/etc/colonnade/endpoints/write-barrier.lua"]
+    lines = ["role:master", f"connected_slaves:{len(lags)}", *([f"min_slaves_good_slaves:{good}"] if good else [])]
+    lines += [f"slave0:ip=10.0.0.2,port=1,state=online,offset=7,lag={lag},type=replica" for lag in lags]
+    info = "\r\n".join([*lines, "replicas_waiting_psync:0", ""])
+    rules = re.findall(r"tcp-check expect .* rstring '?([^'\n]*)", files["/etc/colonnade/endpoints/haproxy.cfg"])
+    assert all(re.search(rule, info) for rule in rules) is passes

@@ -11,6 +11,7 @@ import pytest
 
 from colonnade.components.local_proxy.paths import CONFIG, ROOT, SOCKET
 from colonnade.components.shared.cache_socket import cache_socket
+from colonnade.components.shared.timeouts import PAUSE
 from colonnade.components.valkey import WITHOUT_MAJORITY
 from colonnade.components.valkey.instance import GUARD
 from colonnade.model.recovery import LOST
@@ -20,6 +21,7 @@ from tests.daemons.test_valkey import await_primary, kill, start
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(600)]
+PAUSE_VALKEY = "pid=$(cat /run/valkey.pid); kill -STOP $pid; (sleep {}; kill -CONT $pid) >/dev/null 2>&1 &"
 LARGE = "-".join(map(str, range(400_000)))
 
 
@@ -122,7 +124,7 @@ def test_clients_get_valkeys_own_answers_and_none_for_a_write_that_a_failover_lo
     assert client.ask(*["LPUSH tasks a", "BRPOP tasks 0"] * 300) == [":1", ["tasks", "a"]] * 300
     # Neither Valkey nor the client reads for a while, so the proxy's buffers fill up and wrap around.
     values = [LARGE[size : 3 * size] for size in range(1, 2500)]
-    site.members["a"].run("pid=$(cat /run/valkey.pid); kill -STOP $pid; (sleep 0.5; kill -CONT $pid) >/dev/null 2>&1 &")
+    site.members["a"].run(PAUSE_VALKEY.format(0.5))
     assert client.ask(*(f"SET value {value} GET" for value in values)) == ["$-1", *values[:-1]]
     client.send("CLIENT REPLY OFF", "INCR n", "CLIENT REPLY ON", "CLIENT REPLY SKIP", "INCR n", "INCR n")
     assert [client.read(), client.read()] == ["+OK", ":2004"]
@@ -136,6 +138,12 @@ def test_clients_get_valkeys_own_answers_and_none_for_a_write_that_a_failover_lo
     assert client.ask(f"LPUSH tasks {LARGE}") == [":1"]
     assert other.read() == ["tasks", LARGE]
     assert other.ask(f"SET large {LARGE}", "GETDEL large", "QUIT") == ["+OK", LARGE, "+OK"]
+
+    # A pause of the primary or of its replicas delays a write, and ends no connection.
+    for names in ("a", "bc"):
+        for name in names:
+            site.members[name].run(PAUSE_VALKEY.format(PAUSE))
+        assert client.ask("SET a 3") == Client(site).ask("SET a 4") == ["+OK"]
 
     # The first client stays with a process that a reload has replaced.
     site.start_proxy(f"-sf {site.proxy.run('cat /run/proxy.pid')}")

@@ -52,8 +52,8 @@ def test_a_reload_drops_nothing(guestbook: LabSite) -> None:
     assert not running.seen.failures
 
 
-def test_a_cache_that_is_killed_and_back_before_it_is_missed_has_every_session(guestbook: LabSite) -> None:
-    """From its append-only file, alone: as its primary it asks nobody else."""
+def test_a_cache_that_is_killed_and_back_before_it_is_missed_keeps_every_session(guestbook: LabSite) -> None:
+    """A replica takes over, since the append-only file may lack the last writes."""
     guestbook.await_verdict()
     visitor = Browser(guestbook)
     before = [visitor.visits() for _ in range(3)][-1]
@@ -66,7 +66,7 @@ def test_a_cache_that_is_killed_and_back_before_it_is_missed_has_every_session(g
     )
     after = visitor.await_visits()
     guestbook.await_verdict()
-    assert guestbook.primary("valkey") == victim
+    assert guestbook.primary("valkey") not in (None, victim)
     assert after > before
 
 
