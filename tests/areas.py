@@ -216,10 +216,11 @@ AREAS = {
         alone=True,
     ),
     "extensions": Area(
-        Cost(8, 3.4),
-        _in("daemons", "valkey lost_clients") + _in("lab/extensions", "extensions valkey"),
+        Cost(10, 3.4),
+        _in("daemons", "valkey valkey_writes lost_clients") + _in("lab/extensions", "extensions valkey"),
         "components/databases components/shared/postgres/extensions components/valkey/files */patch/extensions "
-        "onhost/programs/valkey onhost/lib/valkey onhost/steps/cache_hand_over onhost/programs/databases/lost_clients",
+        "onhost/programs/valkey onhost/lib/valkey onhost/steps/cache_hand_over onhost/programs/databases/lost_clients "
+        f"{ENDPOINTS}/caches {ENDPOINTS}/valkey- {ENDPOINTS}/write-barrier",
     ),
     "failover": Area(
         Cost(10, 8.1),
