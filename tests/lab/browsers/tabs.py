@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from tests.lab.browsers.projects import host
 from tests.lab.sites import LabSite
-from tests.lab.stranger import stranger
+from tests.lab.stranger import Stranger, stranger
 from tests.observe.dashboard.pages import ARGUMENTS, CHROMIUM, PATIENCE
 
 if TYPE_CHECKING:
@@ -22,15 +22,21 @@ CANCELLED = "net::ERR_ABORTED"
 TYPES = {"script": "javascript", "stylesheet": "css"}
 
 
+def chromium_on(computer: Stranger, folder: Path) -> Path:
+    """Writes a program into the folder that starts Chromium on that computer."""
+    program = folder / "chromium"
+    program.write_text(f'#!/bin/sh\nexec {shlex.join(["ip", "netns", "exec", computer.name, CHROMIUM])} "$@"\n')
+    program.chmod(0o755)
+    return program
+
+
 @contextmanager
 def chromium(site: LabSite, folder: Path) -> Iterator[Browser]:
     """Runs on a computer of its own. On this computer, each link that a lab adds would end Chromium's requests."""
     from playwright.sync_api import sync_playwright
 
     with stranger(site) as computer, sync_playwright() as playwright:
-        program = folder / "chromium"
-        program.write_text(f'#!/bin/sh\nexec {shlex.join(["ip", "netns", "exec", computer.name, CHROMIUM])} "$@"\n')
-        program.chmod(0o755)
+        program = chromium_on(computer, folder)
         rules = f"--host-resolver-rules=MAP {host('*')} {site.network.vip(0)}, MAP * ~NOTFOUND"
         browser = playwright.chromium.launch(executable_path=program, args=[*ARGUMENTS, rules])
         try:

@@ -1,6 +1,8 @@
-"""With the shortest spec, no visitor gets another's data, and the network sees nothing."""
+"""With the shortest spec, no visitor gets another's data, no task is lost or repeated, and the network sees nothing."""
 
+import json
 import re
+import time
 import uuid
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -10,11 +12,14 @@ import pytest
 from colonnade.components.local_proxy import READINESS_PORT
 from tests.lab.backups.queries import ask
 from tests.lab.defaults.bridge import recording
-from tests.lab.defaults.visitors import SERVERS, Visitor, posting
+from tests.lab.defaults.chromium import releases_in_chromium
+from tests.lab.defaults.visitors import SERVERS, Visitor, posting, sizes
 from tests.lab.machines import on
 from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
+WORKERS_DRAIN = 30
+MORE_THAN_POSTGRES_SKIPS = 50
 
 
 def query(site, text):
@@ -67,3 +72,55 @@ def test_no_tenant_gets_the_row_of_another(site):
 
     with ThreadPoolExecutor(6) as pool:
         assert all(map(all, pool.map(visit, range(6))))
+
+
+def test_killed_workers_and_a_deploy_lose_and_repeat_no_post(site):
+    visitors, paths = [Visitor(site, number) for number in range(12)], []
+    for server in SERVERS:
+        on(site, server, "systemctl kill -s KILL 'colonnade-api@*'")
+        with ThreadPoolExecutor(len(visitors)) as pool:
+            paths += pool.map(Visitor.post_to_api, visitors, sizes())
+    site.await_verdict()
+    with (site.spec.parent / "api/echo.py").open("a") as program:
+        program.write("# Another release.\n")
+    with posting(site) as during_deploy:
+        site.run("deploy", "-e", "lab", "--app", "api")
+    assert_each_was_handled_once(site, paths + during_deploy)
+
+
+def test_a_deploy_kills_no_task_and_leaves_no_old_script_and_the_scheduler_runs_each_task_once(site, tmp_path):
+    visitor, web, exports = Visitor(site), site.spec.parent / "web", 6
+    query(site, "DELETE FROM notes")
+    for _ in range(exports):
+        visitor.ask("/exports", "")
+    until(lambda: count_notes(site, "export began") == exports, "the exports have not begun", 120)
+    assert releases_in_chromium(site, tmp_path) == ("one", "one")
+    for file in (web / "shop.py", web / "static/page.js"):
+        file.write_text(re.sub(r"\bone\b", "two", file.read_text()))
+    site.run("deploy", "-e", "lab", "--app", "web")
+    assert releases_in_chromium(site, tmp_path) == ("two", "two")
+    time.sleep(WORKERS_DRAIN + 5)
+    visitor.ask("/exports/end", "")
+    until(lambda: count_notes(site, "export ended") == exports, "an export was killed", 120)
+    assert count_notes(site, "export began") == exports
+    runs = "SELECT count(*) FROM notes WHERE text = 'billed' GROUP BY date_trunc('minute', at)"
+    until(lambda: bool(query(site, runs)), "the scheduler has sent no task", 180)
+    assert set(query(site, runs).split()) == {"1"}
+
+
+def test_after_a_restore_no_visitor_gets_the_account_or_profile_of_another(site):
+    def sign_up(prefix):
+        visitors = {f"{prefix}{number}": Visitor(site, number) for number in range(MORE_THAN_POSTGRES_SKIPS)}
+        for name, visitor in visitors.items():
+            visitor.ask(f"/users/{name}", "")
+        return visitors
+
+    Visitor(site).ask("/users/first", "")
+    site.run("backup", "now", "-e", "lab")
+    moment = query(site, "SELECT clock_timestamp()")
+    earlier = sign_up("earlier")
+    site.run("restore", "-e", "lab", "--to", moment, "--yes")
+    site.await_verdict()
+    later = sign_up("later")
+    assert [json.loads(visitor.ask("/me")) for visitor in earlier.values()] == [[None, None]] * len(earlier)
+    assert [json.loads(visitor.ask("/me")) for visitor in later.values()] == [[name, name] for name in later]
