@@ -138,7 +138,7 @@ def common_resources(layout: Layout) -> Iterable[Resource]:
     yield File(SYSCTL, render("base", SYSCTL, outgoing=OUTGOING_PORTS, reserved=reserved_ports(layout)))
     for path in (UPGRADES, NEEDRESTART, SSHD_DROP_IN):
         yield File(path, text(layout, path))
-    yield Unit("systemd-sysctl.service", restart_on=(SYSCTL,))
+    yield Unit("systemd-sysctl.service", restart_on=(SYSCTL,), interrupts=False)
     yield Unit("systemd-journald.service", restart_on=(JOURNALD,))
     yield Unit("ssh.service", reload_on=(SSHD,))
     yield from undrain_after_boot()
