@@ -141,6 +141,7 @@ def test_the_latest_point_is_the_timers_own(seconds: int, late: float) -> None:
         ("daily America/Santiago", "2027-09-04", ["04 04:00", "05 04:00", "06 03:00"]),
     ],
 )
+@pytest.mark.slow
 def test_a_job_runs_once_on_the_day_of_a_clock_change(at: str, begin: str, runs: list[str]) -> None:
     """systemd says when the timer fires. A run begins for each due time that is new. Days and times are in UTC."""
     start = datetime.fromisoformat(f"{begin}T00:00Z").timestamp()

@@ -121,6 +121,7 @@ def running(folder, *words):
         "trap 'kill $pid; wait $pid' TERM; ./start.sh & pid=$!; wait $pid",
     ],
 )
+@pytest.mark.slow
 def test_the_program_gets_one_sigterm_and_its_child_finishes(tmp_path, shell, command):
     with running(tmp_path, *shell.split(), "-c", command) as unit:
         assert unit.stop() == ["SIGTERM", *FINISHED]
@@ -128,6 +129,7 @@ def test_the_program_gets_one_sigterm_and_its_child_finishes(tmp_path, shell, co
 
 @pytest.mark.parametrize("shell", SHELLS)
 @pytest.mark.parametrize("trap", ["kill -QUIT $pid", 'sh -c "sleep 0.3; kill -QUIT $pid"'])
+@pytest.mark.slow
 def test_a_script_that_stops_its_program_in_its_own_way_is_left_to_it(tmp_path, shell, trap):
     with running(tmp_path, *shell.split(), "-c", f"trap '{trap}; wait' TERM; ./pool & pid=$!; wait") as unit:
         assert unit.stop() == ["SIGQUIT", *FINISHED]
@@ -145,6 +147,7 @@ def test_a_script_that_stops_its_program_in_its_own_way_is_left_to_it(tmp_path, 
         "trap 'kill $pid' TERM; trap 'kill -{name} $pid; wait $pid' {name}; ./pool & pid=$!; wait $pid",
     ],
 )
+@pytest.mark.slow
 def test_the_program_gets_only_the_signal_that_the_spec_names(tmp_path, shell, name, command):
     with running(tmp_path, *shell.split(), "-c", command.format(name=name)) as unit:
         assert unit.stop(signal.Signals[f"SIG{name}"]) == [f"SIG{name}", *FINISHED]
@@ -174,6 +177,7 @@ IN_ORDER = "kill -QUIT $pool; wait $pool; kill -USR1 $proxy; wait"
     ],
     ids=["proxy first", "proxy last", "a loop with a flag", "in the foreground", "without a signal"],
 )
+@pytest.mark.slow
 def test_a_script_stops_its_programs_in_its_own_order(tmp_path, shell, script, received):
     (tmp_path / "proxy").write_text(f"#!{sys.executable} -IS{PROXY}")
     (tmp_path / "proxy").chmod(0o755)

@@ -2,6 +2,8 @@
 
 from itertools import islice
 
+import pytest
+
 from colonnade.spec import load
 from tests.lab.life.generator import generate, possible
 from tests.lab.life.model import Site
@@ -26,6 +28,7 @@ def test_seeds_give_steps_to_the_colleague_only_while_there_is_a_colleague():
     ]
 
 
+@pytest.mark.slow
 def test_the_colleague_has_own_keys_and_both_changes_are_merged(tmp_path, monkeypatch):
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path / "config"))
     shell, site = Shell(tmp_path), Site()

@@ -38,6 +38,7 @@ def journal(pace: int) -> list[Line]:
     ],
 )
 @pytest.mark.parametrize("pace", [10, 10_000])
+@pytest.mark.slow
 def test_a_search_sends_whole_entries_once_and_ends_at_the_journals_end(wanted, most_read, pace):
     lines, read_lines = journal(pace), []
 

@@ -240,6 +240,7 @@ def test_an_interrupted_rollback_is_finished_and_not_undone(bench, live):
 
 
 @pytest.mark.parametrize("reverted", [False, True])
+@pytest.mark.slow
 def test_after_an_interruption_at_any_step_the_next_apply_ends_with_one_generation(bench, live, reverted):
     bench.apply(processes=(replace(QUEUE, settle=0),))
     color = "red"

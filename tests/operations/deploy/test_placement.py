@@ -117,6 +117,7 @@ def test_a_worker_with_a_disk_stops_before_its_successor_and_returns_when_that_f
     assert machine.generation("1b") == search and is_whole(bench)
 
 
+@pytest.mark.slow
 def test_an_app_with_a_disk_can_be_interrupted_at_each_step_of_a_deploy(bench, search):
     machine = bench.world.machines["app2"]
     for steps in count():

@@ -137,6 +137,7 @@ def site(steps, monkeypatch):
     [(None, SITE), (None, ONE_APP), (SITE, SITE), (ONE_APP, ONE_APP), (SITE, ABORT), (SITE, UNDO)],
     ids=["site", "app", "site again", "app again", "abort", "undo"],
 )
+@pytest.mark.slow
 def test_a_restore_leaves_each_app_as_the_operator_has_left_it(site, before, closed, interrupted, command):
     site.run(before)
     if interrupted:
