@@ -39,6 +39,12 @@ def test_paths_that_differ_in_an_identifier_are_one_on_all_servers():
     assert merged_paths([first, second]) == [PathSums("GET /orders/:id/v2", 2, 1, 2.1, 2)]
 
 
+def test_equal_paths_of_two_apps_stay_apart():
+    lines = [line("/", 5, app="shop"), line("/", 1, app="blog"), line("/", 2, app="")]
+    paths = merged_paths([sum_up(parse_lines(lines), by_app=True)["paths"]])
+    assert {sums.path: sums.mean for sums in paths} == {"GET / (shop)": 5, "GET / (blog)": 1, "GET /": 2}
+
+
 def test_a_scanner_fills_no_memory():
     paths = sum_paths(line(f"/x{number}") for number in range(MOST_PATHS + 7))
     assert (len(paths), paths["(others)"][0]) == (MOST_PATHS + 1, 7)

@@ -80,8 +80,9 @@ async def read_top(layout: Layout, fleet: Fleet, since: float) -> Top:
         unseen.extend(problems)
         return {}
 
+    reader, by_app = (ACCESS_LOG.reader, ACCESS_LOG.path), len(layout.site.apps) > 1
     logs, queries, locks, connections, load = await asyncio.gather(
-        ask_all(Role.WEB, lambda remote: ask(remote, sum_access_log, (ACCESS_LOG.reader, ACCESS_LOG.path), since)),
+        ask_all(Role.WEB, lambda remote: ask(remote, sum_access_log, reader, since, by_app=by_app)),
         ask_all(Role.DB, lambda remote: _queries(remote, since)),
         ask_all(Role.DB, _lock_waits),
         ask_all(Role.DB, read_connections),

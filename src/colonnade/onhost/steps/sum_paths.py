@@ -20,10 +20,10 @@ Sums = dict[str, list[float]]
 """For each name its requests, its server errors, their seconds, and the seconds of the slowest."""
 
 
-def sum_access_log(reader: Sequence[str], since: float) -> dict[str, Sums]:
+def sum_access_log(reader: Sequence[str], since: float, *, by_app: bool = False) -> dict[str, Sums]:
     """Sums up the lines that the command `reader` prints from this time on."""
     os.nice(10)
-    return sum_up(logged_requests([*reader, f"--since=@{since}"]))
+    return sum_up(logged_requests([*reader, f"--since=@{since}"]), by_app=by_app)
 
 
 def logged_requests(reader: Sequence[str]) -> Iterator[dict[str, Any]]:
@@ -46,13 +46,14 @@ def path_name(entry: Mapping[str, Any]) -> str:
     return f"{entry['method']} {IDENTIFIER.sub(':id', entry['path'])}"[:LONGEST]
 
 
-def sum_up(entries: Iterable[Mapping[str, Any]]) -> dict[str, Sums]:
-    """Returns the sums of `paths`, `clients` and `agents`."""
+def sum_up(entries: Iterable[Mapping[str, Any]], *, by_app: bool = False) -> dict[str, Sums]:
+    """Returns the sums of `paths`, `clients` and `agents`. With `by_app`, a path is like `GET /orders (shop)`."""
     tables: dict[str, Sums] = {"paths": {}, "clients": {}, "agents": {}}
     for entry in entries:
         if entry["status"] == WEBSOCKET:
             continue
-        _add(tables["paths"], path_name(entry), entry)
+        app = f" ({entry['app']})" if by_app and entry["app"] else ""
+        _add(tables["paths"], path_name(entry) + app, entry)
         _add(tables["clients"], entry["client"], entry)
         if "agent" in entry:
             _add(tables["agents"], entry["agent"][:LONGEST] or "(none)", entry)
