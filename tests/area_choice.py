@@ -9,8 +9,8 @@ import grimp
 
 from tests.areas import ALWAYS, AREAS
 
-BUDGET = 20
-"""Minutes that .ci/run spends on touched areas, on two cores. Split an area that takes longer."""
+BUDGET = 10
+"""Minutes that .ci/run spends on touched areas, on two cores. The gate and the areas that always run take about 35."""
 BUSY, SHARED = 1.5, 4
 """Load for each core: from which on an area needs the processors, and up to which areas run side by side."""
 LANES = 3

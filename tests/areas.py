@@ -485,7 +485,7 @@ AREAS = {
         "components/*/partner "
         "operations/deploy/release_copies",
     ),
-    "ten-servers": Area(Cost(11, 7.2), _in("lab/ten_servers", "apply http deploy failures rotation django")),
+    "ten-servers": Area(Cost(15, 7.2), _in("lab/ten_servers", "apply http deploy failures rotation django")),
     "trio": Area(
         Cost(23, 7.5),
         _in("lab/trio", "site addresses etcd_restart memory_limit ports timeline releases"),

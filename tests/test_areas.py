@@ -65,7 +65,13 @@ def expect(monkeypatch):
 
 
 def test_an_earlier_commit_counts_as_much_as_the_last():
-    assert "certificates" in choose([["README.md"], sources("components/public_certificates/options.py")], 0)
+    assert choose(
+        [
+            ["README.md"],
+            sources("components/public_certificates/alerts.py", "components/public_certificates/__init__.py"),
+        ],
+        0,
+    ) == ["certificates"]
 
 
 def test_the_most_touched_areas_run_as_long_as_they_fit(expect):
@@ -122,7 +128,8 @@ def script(tmp_path, monkeypatch):
     return SimpleNamespace(**runpy.run_path(str(ROOT / "scripts/test")))
 
 
-def test_ci_looks_at_what_origin_lacks_or_else_at_the_last_thirty_commits(script):
+def test_ci_looks_at_what_origin_lacks_or_else_at_the_last_thirty_commits(script, expect):
+    expect(dashboard=(3, 1), rules=(3, 1))
     for path in ("tests/lab/test_dashboard.py", "tests/lua/proxy.py", *["README.md"] * 29):
         commit(path)
     assert script.which("HEAD") == [*ALWAYS, "lua"]
