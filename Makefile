@@ -24,7 +24,7 @@ check: setup ## linters, types and quick tests, in a few minutes
 check-changed: setup ## what your changes touch: ruff, and the tests closest to them, in ten seconds
 	@scripts/check-changed
 
-test: setup ## the gate: check, and three servers in the lab, in ten minutes; without sudo, only check
+test: setup ## the gate: check, and three servers in the lab; without sudo, only check
 	@scripts/test gate
 
 test-area: setup ## areas of tests/areas.py, such as AREA=backups (calls sudo)

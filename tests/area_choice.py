@@ -10,7 +10,7 @@ import grimp
 from tests.areas import ALWAYS, AREAS
 
 BUDGET = 10
-"""Minutes that .ci/run spends on touched areas, on two cores. The gate and the areas that always run take about 35."""
+"""Minutes that .ci/run spends on touched areas, on two cores. The gate and the areas that always run take about 40."""
 BUSY, SHARED = 1.5, 4
 """Load for each core: from which on an area needs the processors, and up to which areas run side by side."""
 LANES = 3

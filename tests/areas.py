@@ -51,7 +51,7 @@ def _in(folder: str, names: str) -> str:
 
 
 GATE = Area(
-    Cost(10, 5.0),
+    Cost(15, 10.1),
     "lab/gate",
     # What every site, or every command, goes through.
     "__init__ errors version model/ spec/ cli/common cli/main cli/output components/__init__ components/shared/ "
@@ -457,7 +457,7 @@ AREAS = {
         "onhost/programs/patroni/apply_dynamic onhost/programs/valkey/find_primary",
     ),
     "slow": Area(
-        Cost(5, 3.0),
+        Cost(6, 3.0),
         "",
         options=("-m", "(slow or browser) and not lab and not long", "-n", "auto", "--dist", "worksteal"),
     ),
