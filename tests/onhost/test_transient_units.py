@@ -5,7 +5,7 @@ from subprocess import CompletedProcess
 import pytest
 
 from colonnade.onhost.lib import transient_units
-from colonnade.onhost.steps import candidates, drains
+from colonnade.onhost.steps import candidates, drains, transient
 
 
 @pytest.mark.parametrize("holder", ["drain", "candidate"])
@@ -19,7 +19,7 @@ def test_a_timer_waits_for_its_name_and_outlasts_a_reload(holder, tmp_path, monk
         return CompletedProcess(command, int(is_taken), "Unit was already loaded" if is_taken else "")
 
     monkeypatch.setattr(transient_units, "run", systemd)
-    monkeypatch.setattr(candidates, "run", systemd)
+    monkeypatch.setattr(transient, "run", systemd)
     if holder == "drain":
         drains.arm_lease(str(tmp_path / "lease"), "60", "undrain", "true")
     else:
