@@ -26,12 +26,13 @@ def test_checks_reach_the_same_workers_by_the_same_names() -> None:
     assert re.findall(r"^    server (\S+ \S+)", checks, re.MULTILINE) == workers
 
 
-def test_a_program_without_tls_is_asked_directly_only_on_a_single_server() -> None:
+def test_a_program_without_tls_is_behind_a_relay_unless_the_site_has_one_server() -> None:
     site = replace(example("trio"), vips=())
     site = replace(site, apps=tuple(replace(app, asgi=None, command="./serve") for app in site.apps))
     config = file_of(design_of(replace(site, servers=site.servers[:1])), "a", CONFIG)
-    assert "http-check send meth GET uri /healthz ver HTTP/1.1 hdr Host trio.example.com\n" in config
-    assert "checks-web" not in config
+    checks = section(config, "backend checks-web")
+    assert "default-server maxconn 1\n" in checks and "option http-server-close\n" in checks
+    assert "relay" not in checks and ":8448" not in checks
     config = file_of(design_of(site), "a", CONFIG)
     for backend in ("app-web", "bodies-app-web", "any-web", "checks-web"):
         lines = re.findall(r"^    server (\w)-\S+ (unix|\S+ ssl)?", section(config, f"backend {backend}"), re.MULTILINE)

@@ -24,6 +24,7 @@ PATIENCE = 20
 LONGER_LIMITS = {
     "ANSWER_SECONDS = 0.1": "ANSWER_SECONDS = 10",
     "1s\n    tcp-request content lua.prefer_own_replica": "15s\n    tcp-request content lua.prefer_own_replica",
+    "timeout queue 500ms\n    timeout server 10s": "timeout queue 500ms\n    timeout server 60s",
     "SLOW_MILLISECONDS = 100": "SLOW_MILLISECONDS = 2000",
 }
 """The proxy avoids a replica that needs 0.1 s to answer. On a busy computer any stand-in can need that long."""

@@ -36,6 +36,7 @@ class Workers:
     def __init__(self, proxy, app):
         self.proxy, self.app, self.listeners, self.posts = proxy, app, {}, []
         self.released, self.abandoned = Event(), Event()
+        self.is_health_slow, self.slow_checks = False, []
 
     def start(self, name):
         listener = socket.create_server(self.proxy.address_of(self.app, name))
@@ -90,6 +91,9 @@ class Handler(BaseHTTPRequestHandler):
             self.wfile.write(echo)
 
     def do_GET(self):
+        if self.path == "/health" and self.server.is_health_slow:
+            self.server.slow_checks.append(self.client_address)
+            self.server.released.wait(3 * PATIENCE)
         if self.path != "/socket":
             self.wfile.write(b"HTTP/1.0 200 OK\r\n\r\n")
             return
@@ -126,6 +130,19 @@ def test_each_worker_gets_the_request_as_it_was_sent_and_its_answer_is_not_repea
     answers = [workers.post(size=size) for size in (SMALL_BODY, LARGE) * 15]
     assert {(echo["by"], echo["size"]) for _, echo in answers} == {(n, s) for n in SERVING for s in (SMALL_BODY, LARGE)}
     assert all(int(workers.rows()[name]["reuse"]) for name in SERVING), "each request has cost a handshake"
+
+
+@pytest.mark.parametrize("workers", ["paged"], indirect=True)
+def test_a_slow_health_page_takes_one_thread_of_each_worker(workers):
+    def failed_checks():
+        return min(int(workers.rows()[name]["chkdown"]) for name in SERVING)
+
+    before, workers.is_health_slow = failed_checks(), True
+    until(lambda: failed_checks() > before, "all workers are down")
+    time.sleep(3)
+    assert sorted(workers.slow_checks) == list(SERVING)
+    workers.released.set()
+    workers.await_checks()
 
 
 def test_killed_workers_lose_no_post_while_the_other_worker_is_busy(workers):

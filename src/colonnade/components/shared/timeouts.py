@@ -31,6 +31,8 @@ Its lease has ended by then. A late answer in which Patroni confirms the lease b
 LATE_ANSWER = PAUSE + 2
 """After a check of the primary has timed out, Patroni gets so long to confirm its lease."""
 
+SLOW_HEALTH_PAGE = 10
+"""A web server sends a worker no further health check while the last request for the page is this young."""
 ONLY_SERVER_CHECK = 5
 """Between two health checks of nginx, Patroni and Valkey on a site of one server, where no check can move a request."""
 ONLY_SERVER_WORKER_CHECK = 2
