@@ -9,8 +9,9 @@ import pytest
 from colonnade.components.patroni.api import RESET as FORGET_PAST
 from colonnade.components.patroni.drains import DRAINED, LINK
 from colonnade.components.patroni.guards import HEAL
-from colonnade.components.patroni.probes import WHY_NO_ELECTION
+from colonnade.components.patroni.probes import WHY_NO_ELECTION, read_election
 from colonnade.components.patroni.tools import STAMPS
+from colonnade.model.probe import Output
 from colonnade.onhost.lib.patroni import STAMP_FILE
 from tests.daemons.database import database
 from tests.daemons.servers import AS_POSTGRES
@@ -32,6 +33,10 @@ def await_stamp_after_snapshot(running, member):
 
 def is_barred(running, member):
     return "reset" in running.status(member).get("tags", {})
+
+
+def reason_in_status(member):
+    return read_election(Output(0, member.run(WHY_NO_ELECTION)))[1]
 
 
 def hold_back(replica):
@@ -58,7 +63,7 @@ def test_a_reset_primary_has_no_vote_until_it_has_caught_up_with_a_primary(root,
             f"the election waits for a server with all commits; PostgreSQL does not run on {late.name}; "
             f"the disk of {reset.name} was reset; to go on without: colonnade recover --lost {late.name}"
         )
-        until(lambda: behind.run(WHY_NO_ELECTION) == reason, "it gives no reason", 90)
+        until(lambda: reason_in_status(behind) == reason, "it gives no reason", 90)
         lost_races = behind.log("patroni").count("not the healthiest")
         until(lambda: behind.log("patroni").count("not the healthiest") > lost_races + 2, "Patroni has elected it")
 
@@ -72,7 +77,7 @@ def test_a_reset_primary_has_no_vote_until_it_has_caught_up_with_a_primary(root,
         assert running.await_primary(reset, behind, late).sql(COUNT) == "400"
         until(lambda: "xlog" in running.status(reset) and not is_barred(running, reset), "it stays barred", 90)
         assert reset.sql(COUNT) == "400" and "anew" not in reset.log("heal")
-        until(lambda: behind.run(WHY_NO_ELECTION) == "", "the reason stays")
+        until(lambda: reason_in_status(behind) == "", "the reason stays")
         assert not any("disk was reset" in member.log("patroni") for member in (behind, late))
 
         # A restore is no reset.

@@ -47,7 +47,7 @@ KILLED = 137
 END = "end"
 RECENT_FORKS = f"[ ! -d {forks.FOLDER} ] || find {forks.FOLDER} -name summary -mtime -7 -exec cat {{}} +"
 # `heal` writes the file every few seconds, but not while etcd is silent.
-WHY_NO_ELECTION = f"find {ELECTION_FILE} -newermt '-20 seconds' -exec cat {{}} + 2>/dev/null; echo; echo {END}"
+WHY_NO_ELECTION = f"find {ELECTION_FILE} -newermt '-20 seconds' -exec cat {{}} + 2>/dev/null || true; echo; echo {END}"
 
 
 def try_commit(postgres: Postgres) -> str:
