@@ -25,7 +25,6 @@ NEEDS = {
     "APP.build_args APP.build_secrets APP.target": "APP.dockerfile",
     "APP.disk": "APP.private APP.servers",
     "APP.servers": "APP.disk",
-    "APP.concurrency APP.long_requests": "APP.limit_requests",
     "APP.static_url APP.static_immutable": "APP.static",
     "APP.drill.done": "APP.drill.write APP.drill.body",
     "APP.drill.write": "APP.drill.body",
@@ -53,6 +52,8 @@ EXCLUDES = {
     "APP.private": "APP.host APP.prefix APP.custom_domains APP.page_cache",
     "APP.disk": "APP.workers APP.processes.*.servers APP.jobs.*.servers",
     "APP.processes.*.once": "APP.processes.*.count APP.processes.*.overlap",
+    # A feature is the value that is not the default: here, limit_requests = false.
+    "APP.concurrency APP.long_requests": "APP.limit_requests",
     "APP.cache.queue": "APP.cache.policy",
     "forward.metrics.token": "forward.metrics.user",
     "servers.all": "servers.lb",

@@ -51,6 +51,7 @@ def running_worker(proxy, packages, name):
     command = re.search(r"ExecStart=\S+ (.*)", unit)[1].replace("${PORT}", str(port(app, 1)))
     words = [sys.executable, *shlex.split(command.replace("/etc/", f"{proxy.folder}/etc/"))]
     variables = {"PYTHONPATH": f"{packages}:{Path(__file__).parent}", "PYTHONUNBUFFERED": "1"}
+    (proxy.folder / "begun").touch()
     with (proxy.folder / "log").open("a") as log:
         worker = subprocess.Popen(words, cwd=proxy.folder, env=variables, stdout=log, stderr=log, process_group=0)
     try:
