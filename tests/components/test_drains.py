@@ -75,6 +75,9 @@ def test_workers_of_before_and_after_a_change_of_tls_are_both_known() -> None:
     ports = {words[1]: words[2].rpartition(":")[2] for words in lines}
     assert ports == {"app1-1": "8001", "app1-1b": "8051", "app1-1.http": "8448", "app1-1b.http": "8448"}
     assert all("ssl" in words for words in lines)
+    assert "/checks.lua app-web:tls\n" in file_of(changing, "web1", CONFIG)
+    halfway = design(site, VAULT, facts | {"app2": replace(facts["app2"], runtimes={"web": "python"})})
+    assert "/checks.lua\n" in file_of(halfway, "web1", CONFIG)
     (drain, _) = worker_drains(changing.layout, site.by_name["app1"], site.apps[0], generations=(0,))
     assert "app-web/app1-1.http" in drain.drain
     assert "app1-1b" not in drain.drain

@@ -242,8 +242,14 @@ class Layout:
 
     def tls_variants(self, app: App) -> tuple[bool, ...]:
         """Returns whether the app's workers speak TLS by the spec, then also the opposite if a live release differs."""
-        live = {uses_tls(runtime) for name, runtime in self._live_runtimes if name == app.name}
-        return (app.tls, *(live - {app.tls}))
+        return (app.tls, *(self._live_tls(app) - {app.tls}))
+
+    def awaits_other_protocol(self, app: App) -> bool:
+        """Returns whether the next release gains or loses TLS, and no app server runs such a release yet."""
+        return self._live_tls(app) == {not app.tls}
+
+    def _live_tls(self, app: App) -> set[bool]:
+        return {uses_tls(runtime) for name, runtime in self._live_runtimes if name == app.name}
 
     def clients(self, allow: tuple[str, ...]) -> tuple[Server, ...]:
         """Returns the site's servers that the roles in a listener's `allow` stand for."""

@@ -161,6 +161,7 @@ def config(
         admission_rules=ADMISSION_RULES_LUA,
         has_room_for_streams=has_room_for_streams,
         tls_variants=layout.tls_variants,
+        awaits_other_protocol=layout.awaits_other_protocol,
         relay=relay,
         relayed_apps=[app.name for app in site.apps if relay.is_relayed(layout, app)],
         used=subset(site, number),
