@@ -156,6 +156,17 @@ def test_rights_survive_an_import_and_a_restore(site, bi, tmp_path):
         assert "permission denied" in bi.ask(f"{WRITABLE} SELECT lo_create(0)")
 
 
+def test_a_function_with_the_apps_rights_is_closed_to_a_reader_until_the_app_grants_it(site, bi):
+    body = "RETURN (SELECT count(*) || ' users' FROM users)"
+    ask(site, f"CREATE FUNCTION count_users() RETURNS text SECURITY DEFINER {body}", "--app", "web")
+    until(lambda: "permission denied for function" in bi.ask("SELECT count_users()"), "the function stays open", 30)
+    counted = ask(site, "SELECT count_users()", "--app", "web")
+    assert counted.endswith(" users")
+    reader = bi.ask("SELECT current_user")
+    ask(site, f'GRANT EXECUTE ON FUNCTION count_users TO "{reader}"', "--app", "web")
+    assert bi.ask("SELECT count_users()") == counted
+
+
 def test_a_restore_keeps_a_function_closed_to_a_reader_and_an_app_closed_to_visitors(site, bi):
     function = "CREATE FUNCTION hash() RETURNS text SECURITY DEFINER RETURN (SELECT max(password) FROM users)"
     ask(site, f"{function}; REVOKE EXECUTE ON FUNCTION hash FROM PUBLIC", "--app", "web")

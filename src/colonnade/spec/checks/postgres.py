@@ -102,7 +102,7 @@ def notes(site: Site) -> Iterator[Note]:
     """Yields warnings about readers without a replica, and about settings that have no effect."""
     if readers_of(site) and not has_replicas(site):
         text = "readers use the primary, because the site has no replica: their queries can slow the app"
-        yield Note("warning", f"{text}, and they can send NOTIFY and call the app's SECURITY DEFINER functions")
+        yield Note("warning", f"{text}, and they can send NOTIFY")
     for name, value in site.option(PatroniOptions).settings.items():
         if name in OWNED or name.startswith("recovery_target"):
             yield Note("warning", f"{name} in [postgres] settings has no effect: Patroni sets it")

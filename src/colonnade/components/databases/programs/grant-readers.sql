@@ -27,6 +27,29 @@ BEGIN
         EXECUTE change;
     END LOOP;
 
+    -- These functions run with their owner's rights. The app keeps them, as do the roles that an import has brought.
+    FOR change IN
+        SELECT format(
+            'GRANT EXECUTE ON ROUTINE %1$s TO %2$s; REVOKE EXECUTE ON ROUTINE %1$s FROM PUBLIC',
+            oid::regprocedure,
+            (
+                SELECT string_agg(oid::regrole::text, ', ') FROM pg_roles
+                WHERE oid = app OR NOT rolcanlogin AND oid IN (
+                    SELECT refobjid FROM pg_shdepend JOIN pg_database ON pg_database.oid = dbid
+                    WHERE datname = current_database()
+                )
+            )
+        )
+        FROM pg_proc
+        WHERE prosecdef AND has_function_privilege('public', oid, 'EXECUTE')
+            AND prorettype NOT IN ('trigger'::regtype, 'event_trigger'::regtype)
+            AND NOT EXISTS (
+                SELECT FROM pg_depend WHERE classid = 'pg_proc'::regclass AND objid = pg_proc.oid AND deptype = 'e'
+            )
+    LOOP
+        EXECUTE change;
+    END LOOP;
+
     FOR reader, tables IN
         SELECT pg_roles.oid, nullif(value, 'null')
         FROM jsonb_each(current_setting('colonnade.readers')::jsonb) JOIN pg_roles ON rolname = key
