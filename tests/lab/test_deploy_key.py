@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.components.pgbackrest.api import ROOT as BACKUPS
+from colonnade.onhost.lib.developer_keys import ROOT
 from tests.lab.backups.storage import storage
 from tests.lab.backups.test_total_loss import SETTINGS
 from tests.lab.ci import Job
@@ -68,8 +69,8 @@ def health(job: Job) -> str:
 
 
 def own_pass(job: Job) -> str:
-    hello = json.loads(ssh(job, "colonnade-deploy", stdin='{"verb": "hello"}\n').stdout)
-    return f"X-Colonnade-Pass: {hello['passwords']['edge']}"
+    grant = json.loads(on(job.site, "a", f"cat {ROOT}/accounts/web/grant.json"))
+    return f"X-Colonnade-Pass: {grant['pages']['passwords']['X-Colonnade-Pass']}"
 
 
 def test_it_deploys_and_rolls_back_without_a_failed_request(job: Job) -> None:
@@ -132,6 +133,7 @@ def test_it_has_no_rights_in_another_app(job: Job) -> None:
     assert "not among the deploy_keys of [apps.other]" in job.run("colonnade deploy --app other", check=False).stderr
     refused = ssh(job, "colonnade-deploy", stdin='{"verb": "release", "op": "survey", "app": "other"}\n')
     assert (refused.returncode, refused.stderr) == (1, "refused: this key is for web, not for 'other'\n")
+    assert own_pass(job).split()[1] not in ssh(job, "colonnade-deploy", stdin='{"verb": "hello"}\n').stdout
     assert asked(job.site, "other.example.com", "/", "-H", own_pass(job))[0] == 403
     assert asked(job.site, HOST, "/healthz/more", "-H", own_pass(job))[0] == 403
 

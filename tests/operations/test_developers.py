@@ -179,8 +179,7 @@ def test_the_advice_has_the_rotations_of_that_app_alone(tmp_path: Path) -> None:
         "  colonnade secrets set PAY   # a new value, and then apply",
         "  colonnade secrets set MAIL   # a new value, and then apply; api has it too",
         "  colonnade secrets set NPM_TOKEN   # a new value, and then apply",
-        "  colonnade secrets rotate all   # only this replaces the TLS key of the app's workers, "
-        "the pass for the app's health pages, the password that chooses a worker",
+        "  colonnade secrets rotate all   # only this replaces the TLS key of the app's workers",
     ]
     assert [*advice_lines(lay_out(replace(site, apps=(api,)), VAULT, {}), removed, [])] == []
 

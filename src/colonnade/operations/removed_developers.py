@@ -22,8 +22,6 @@ from colonnade.spec.secrets.contents import Secret
 from colonnade.spec.secrets.operator_key import own_name
 from colonnade.spec.secrets.rotation import password_purpose
 
-SITE_PASSWORDS = {"gate": "the password that chooses a worker", "edge": "the pass for the app's health pages"}
-
 
 def servers_with_developers(site: Site, state: SiteState) -> list[str]:
     """Returns the reached servers that have developers, or will get some."""
@@ -93,8 +91,8 @@ def _rotations(layout: Layout, app: App) -> Iterator[str]:
         shared = f"; {', '.join(others)} has it too" if others else ""
         yield f"colonnade secrets set {name}   # a new value, and then apply{shared}"
     of_site = sorted(known.purposes - {password_purpose(secret, app.name) for secret in own})
-    passwords = ", ".join(SITE_PASSWORDS.get(purpose, f"the password {purpose}") for purpose in of_site)
-    yield f"colonnade secrets rotate all   # only this replaces the TLS key of the app's workers, {passwords}"
+    passwords = "".join(f", the password {purpose}" for purpose in of_site)
+    yield f"colonnade secrets rotate all   # only this replaces the TLS key of the app's workers{passwords}"
 
 
 def _secret_names(app: App) -> tuple[str, ...]:

@@ -163,7 +163,7 @@ def test_monitors_take_the_runs_of_its_own_app_only(bench: Bench, verb: str) -> 
         ("web1", {"verb": "step", "name": "id", "argument": ""}, "cannot ask this server for 'id'"),
         ("app1", {"verb": "pages"}, "cannot ask this server for 'pages'"),
         ("lb1", {"verb": "pages", "requests": [["/admin", {}]]}, "not a page of this app's health gate"),
-        ("lb1", {"verb": "pages", "requests": [["/", {"X-Colonnade-Pass": "a\r\nb: c"}]]}, "is not a header"),
+        ("lb1", {"verb": "pages", "requests": [["/", {"X-Colonnade-Worker": "a\r\nb: c"}]]}, "is not a header"),
         ("lb1", {"verb": "pages", "op": "files", "page": "/admin", "headers": {}}, "not a page of this app's health"),
         ("db1", {"verb": "release", "op": "survey"}, "cannot ask this server for 'release'"),
     ],
@@ -184,17 +184,19 @@ def test_the_server_chooses_command_and_account_of_a_migration() -> None:
 
 
 def test_the_server_chooses_the_host_and_the_headers_of_the_health_gate() -> None:
-    headers = {"X-Colonnade-Worker": "password:app1-1"}
-    sent = {"verb": "pages", "host": "other.test", "requests": [["/", {**headers, "Cookie": "a"}]], "seconds": 3}
+    asked = {"X-Colonnade-Worker": ":app1-1", "Cookie": "a"}
+    headers = {"X-Colonnade-Worker": f"{VAULT.password('gate')}:app1-1"}
+    sent = {"verb": "pages", "host": "other.test", "requests": [["/", asked]], "seconds": 3}
     assert checked(granted("lb1"), sent).args == (LAYOUT.site.host_of(APP), [("/", headers)], 3)
-    sent |= {"op": "files", "page": "/", "headers": {**headers, "Cookie": "a"}}
+    sent |= {"op": "files", "page": "/", "headers": asked}
     assert checked(granted("lb1"), sent).args == (LAYOUT.site.host_of(APP), "/", headers, 3)
 
 
-def test_only_app_servers_have_passwords_and_none_has_that_of_the_edge() -> None:
-    grants = {server.name: json.dumps(granted(server.name)) for server in LAYOUT.site.servers}
-    assert [name for name, text in grants.items() if VAULT.password("gate") in text] == ["app1", "app2"]
-    assert VAULT.password("edge") not in "".join(grants.values())
+def test_a_key_learns_no_password_and_no_grant_has_that_of_the_edge() -> None:
+    grants = {server.name: granted(server.name) for server in LAYOUT.site.servers}
+    assert [name for name, it in grants.items() if VAULT.password("gate") in json.dumps(it)] == ["lb1", "lb2"]
+    assert {key for it in grants.values() for key in it["hello"]} == {"protocol", "terms", "ca_certs"}
+    assert VAULT.password("edge") not in json.dumps(grants)
 
 
 def test_the_installed_program_runs_by_itself(tmp_path: Path) -> None:

@@ -23,7 +23,7 @@ from colonnade.components.base.api import (
     step_definition,
     undrain_script,
 )
-from colonnade.components.haproxy.api import PASS_HEADER, deploy_passes
+from colonnade.components.haproxy.api import deploy_headers
 from colonnade.components.local_proxy.api import GATE_HEADER, drainable_servers, gate_password, worker_drains
 from colonnade.components.pgbackrest.api import ROOT as BACKUPS
 from colonnade.components.pgbackrest.api import BackupOptions
@@ -63,8 +63,7 @@ def grant(layout: Layout, server: Server, app: App) -> Grant:
     runs = server.has(Role.APP)
     hello = {"protocol": VERSION, "terms": terms(layout.site, app)}
     if runs:
-        passwords = {"gate": gate_password(layout), "edge": deploy_passes(layout.vault, app)[0]}
-        hello |= {"ca_certs": layout.vault.ca_certs, "passwords": passwords}
+        hello["ca_certs"] = layout.vault.ca_certs
     return {
         "app": app.name,
         "hello": hello,
@@ -87,7 +86,8 @@ def grant(layout: Layout, server: Server, app: App) -> Grant:
 
 def _pages(layout: Layout, app: App) -> PagesGrant:
     """Returns what the health gate may have a load balancer request."""
-    return {"host": layout.site.host_of(app), "paths": [app.health, *app.warm], "headers": [GATE_HEADER, PASS_HEADER]}
+    passwords = {GATE_HEADER: gate_password(layout), **deploy_headers(layout.site, layout.vault, app)}
+    return {"host": layout.site.host_of(app), "paths": [app.health, *app.warm], "passwords": passwords}
 
 
 def _release_grant(app: App, runs: bool) -> ReleaseGrant:

@@ -1,11 +1,10 @@
-"""Finds the secrets that a developer can read, by noting which ones the app's variables and grants ask for."""
+"""Finds the secrets that a developer can read, by noting which ones the app's variables ask for."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, field, fields, replace
 
 from colonnade.components.app.api import environment
-from colonnade.components.deploy_keys.grant import grant
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.vault import Vault
@@ -33,11 +32,8 @@ class _NotingVault(Vault):
 
 
 def known_secrets(layout: Layout, app: App) -> KnownSecrets:
-    """Returns what the app's variables, its builds and the servers' greetings hand to a developer."""
+    """Returns what the app's variables and its builds hand to a developer."""
     vault = _NotingVault(**{it.name: getattr(layout.vault, it.name) for it in fields(Vault)})
-    noting = replace(layout, vault=vault)
-    environment(noting, app)
-    for server in layout.site.servers:
-        grant(noting, server, app)
+    environment(replace(layout, vault=vault), app)
     vault.asked.names.update(dict.fromkeys(app.image.build_secrets if app.image else ()))
     return vault.asked

@@ -6,8 +6,7 @@ from colonnade.components.haproxy.balancer_targets import balancer_targets
 from colonnade.components.haproxy.latency_buckets import HISTOGRAM
 from colonnade.components.haproxy.maintenance import FILE, turn_off, turn_on
 from colonnade.components.haproxy.options import HaproxyOptions
-from colonnade.components.haproxy.own_requests import HEADER as PASS_HEADER
-from colonnade.components.haproxy.own_requests import deploy_passes, own_headers
+from colonnade.components.haproxy.own_requests import deploy_headers, own_headers
 from colonnade.components.haproxy.partner import Route, route_visitors
 
 __all__ = [
@@ -15,12 +14,11 @@ __all__ = [
     "ENDED",
     "FILE",
     "HISTOGRAM",
-    "PASS_HEADER",
     "RECENT",
     "HaproxyOptions",
     "Route",
     "balancer_targets",
-    "deploy_passes",
+    "deploy_headers",
     "own_headers",
     "route_visitors",
     "turn_off",

@@ -25,6 +25,11 @@ def own_headers(site: Site, vault: Vault) -> dict[str, str]:
     return {HEADER: vault.password(PURPOSE)} if has_rules(site) else {}
 
 
+def deploy_headers(site: Site, vault: Vault, app: App) -> dict[str, str]:
+    """Returns the header that a load balancer adds to the requests of a deploy key, as `own_headers` does."""
+    return {HEADER: deploy_passes(vault, app)[0]} if has_rules(site) else {}
+
+
 def accepted_digests(vault: Vault) -> list[str]:
     return [_digest(password) for password in vault.passwords(PURPOSE)]
 

@@ -7,7 +7,6 @@ from typing import Literal
 
 from colonnade.components.haproxy.acl_file import add_entry, remove_entry
 from colonnade.components.haproxy.maintenance import RETRY_AFTER, page_path
-from colonnade.components.local_proxy.api import GATE_HEADER
 from colonnade.components.shared.haproxy_admin import BALANCER, FOLDER
 from colonnade.components.shared.rendering import render
 from colonnade.model.layout import Layout
@@ -45,7 +44,6 @@ def partner_rules(layout: Layout, ca: str) -> dict[str, str]:
         "ca": ca,
         "addresses": [host_port(address, 443) for address in site.partner.addresses],
         "password_file": PASSWORD,
-        "gate": GATE_HEADER,
         "page_path": page_path,
         "retry_after": RETRY_AFTER,
         "digests": [sha256(password.encode()).hexdigest().upper() for password in passwords],

@@ -33,10 +33,10 @@ VARIABLE = "COLONNADE_DEPLOY_KEY"
 
 
 class GrantedVault(Vault):
-    """A vault with only the passwords of the health gate, which the servers hand to a deploy key."""
+    """A vault whose passwords are empty. A load balancer adds the real ones to a key's requests for pages."""
 
     def password(self, purpose: str) -> str:
-        return dict(self.values)[purpose]
+        return ""
 
 
 def take_deploy_key(file: Path, environment: str | None, operator: Operator) -> DeployKey | None:
@@ -147,7 +147,7 @@ def require_same_terms(site: Site, app: App, server: str, answer: Hello) -> None
 def _layout(site: Site, app: App, answers: dict[str, Hello]) -> Layout:
     """Makes as much of a layout as a deploy needs, from what the app servers have answered."""
     of_apps = {name: answer for name, answer in answers.items() if site.by_name[name].has(Role.APP)}
-    ca_certs, passwords = next(((hello["ca_certs"], hello["passwords"]) for hello in of_apps.values()), ("", {}))
+    ca_certs = next((hello["ca_certs"] for hello in of_apps.values()), "")
     facts = {
         name: Facts(
             memory=0,
@@ -158,7 +158,7 @@ def _layout(site: Site, app: App, answers: dict[str, Hello]) -> Layout:
         )
         for name, answer in of_apps.items()
     }
-    return Layout(site, GrantedVault(b"", "", ca_certs, tuple(passwords.items())), facts)
+    return Layout(site, GrantedVault(b"", "", ca_certs, ()), facts)
 
 
 def build_secret(name: str) -> str:

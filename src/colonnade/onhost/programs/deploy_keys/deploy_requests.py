@@ -190,11 +190,14 @@ def pages_call(app: str, granted: PagesGrant, request: Document) -> partial[Any]
 
 
 def granted_page(granted: PagesGrant, path: str, sent: Document) -> tuple[str, dict[str, str]]:
-    """Returns the path with those of its headers that are granted. Raises Failed for a path that is not granted."""
+    """Returns the path with its granted headers, each behind its password. Raises Failed for another path."""
     if path not in granted["paths"]:
         raise Failed(f"{path!r:.80} is not a page of this app's health gate")
-    names = (name for name in granted["headers"] if name in sent)
-    return path, {name: matching("[!-~]{1,300}", sent[name], "a header") for name in names}
+    return path, {
+        name: password + matching("[!-~]{0,300}", sent[name], "a header")
+        for name, password in granted["passwords"].items()
+        if name in sent
+    }
 
 
 def script_call(app: str, granted: Scripts, request: Document) -> partial[Any]:

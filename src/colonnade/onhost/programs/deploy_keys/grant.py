@@ -19,7 +19,7 @@ DEVELOPER = "@DEVELOPER@"
 
 
 class Hello(TypedDict):
-    """What a server tells a key first. Only app servers send `ca_certs` and `passwords`."""
+    """What a server tells a key first. Only app servers send `ca_certs`."""
 
     protocol: str
     """The version of colonnade that has applied the server. Keys of every release compare this field first."""
@@ -28,7 +28,6 @@ class Hello(TypedDict):
     machine: str
     runtime: str | None
     ca_certs: NotRequired[str]
-    passwords: NotRequired[dict[str, str]]
 
 
 class Workers(TypedDict):
@@ -52,7 +51,8 @@ class MigrateGrant(migrate.MigrateUnit):
 class PagesGrant(TypedDict):
     host: str
     paths: Sequence[str]
-    headers: Sequence[str]
+    passwords: dict[str, str]
+    """By the header that begins with the password. A key never learns them."""
 
 
 Scripts = dict[str, tuple[str, str]]
