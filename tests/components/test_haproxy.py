@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from dataclasses import replace
+from ipaddress import ip_network
 
 import pytest
 
@@ -116,6 +117,14 @@ def test_behind_a_front_the_load_balancers_reach_each_other_for_their_checks() -
     ((address, port),) = re.findall(r"server lb2 (\S+):(\d+)$", file_of(design, "lb1", CONFIG), re.MULTILINE)
     packet = {"source": design.servers["lb1"].server.address, "target": address, "port": int(port)}
     assert accepts(file_of(design, "lb2", "/etc/nftables.conf"), "input", **packet)
+
+
+def test_a_front_that_includes_the_sites_own_network_expects_no_proxy_header_from_its_servers() -> None:
+    address = balanced().by_name["lb2"].address
+    whole_network = config(balanced(front=[str(ip_network(f"{address}/16", strict=False))], client="proxy"))
+    assert re.search(rf"acl own_server src .*\b{address}\b", whole_network)
+    assert "expect-proxy layer4 if front !own_server\n" in whole_network
+    assert "own_server" not in config(balanced(front=[f"{address}/32", "198.51.100.0/24"], client="proxy"))
 
 
 def balanced(**options: object) -> Site:

@@ -13,7 +13,7 @@ from colonnade.components.haproxy.alerts import alerts
 from colonnade.components.haproxy.balancer_state import ALIVE_PORT, ENDED
 from colonnade.components.haproxy.balancer_targets import balancer_targets
 from colonnade.components.haproxy.edge_rules import COUNTERS, edge_rules
-from colonnade.components.haproxy.host_conditions import acl, is_host, known_hosts
+from colonnade.components.haproxy.host_conditions import acl, is_host, known_hosts, servers_within
 from colonnade.components.haproxy.logins import login_files
 from colonnade.components.haproxy.maintenance import FILE, PAGES, RETRY_AFTER, page, page_path
 from colonnade.components.haproxy.options import HaproxyOptions
@@ -130,6 +130,7 @@ def config(layout: Layout) -> str:
         is_host=is_host,
         rules=edge_rules(layout),
         counters=COUNTERS,
+        own_servers=servers_within(site, site.option(HaproxyOptions).front),
         options=site.option(HaproxyOptions),
         silent=max(1, site.option(HaproxyOptions).connections // 5),
         webs=[(site.by_name[listener.server], listener) for listener in layout.listeners_of("nginx", "web")],

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from ipaddress import ip_address, ip_network
 
 from colonnade.model.site import Site, covers, is_wildcard, url_host
 
@@ -18,6 +19,13 @@ def acl(name: str, test: str, values: Sequence[str]) -> str:
 
 def _in_chunks(values: Sequence[str]) -> Iterator[Sequence[str]]:
     return (values[start : start + WORDS] for start in range(0, len(values), WORDS))
+
+
+def servers_within(site: Site, networks: Sequence[str]) -> list[str]:
+    """Returns the servers' addresses that the networks include without naming them."""
+    wider = [network for network in map(ip_network, networks) if network.num_addresses > 1]
+    addresses = (address for server in site.servers for address in (server.address, *server.public))
+    return [address for address in addresses if any(ip_address(address) in network for network in wider)]
 
 
 def known_hosts(site: Site) -> str:
