@@ -33,9 +33,10 @@ class Version(NamedTuple):
 
 @dataclass
 class MemoryBucket:
-    """It has versioning, and its key cannot delete a version. It checks no signature."""
+    """It has versioning, and by default its key cannot delete a version. It checks no signature."""
 
     versioning: str = "Enabled"
+    deletes_versions: bool = False
     page: int = 1000
     seconds: float = 0
     """Each request takes so long."""
@@ -104,7 +105,13 @@ class MemoryBucket:
 
     def _write(self, method: str, key: str, query: Mapping[str, str], source: str | None, body: bytes) -> Answer:
         if "versionId" in query:
-            return DENIED
+            if not self.deletes_versions:
+                return DENIED
+            self.history[key] = [version for version in self.history[key] if str(version.id) != query["versionId"]]
+            if not self.history[key]:
+                del self.history[key]
+                self._keys.remove(key)
+            return 204, b""
         if source:
             path, _, number = source.partition("?versionId=")
             (content,) = (version.content for version in self.history[_key(path)] if version.id == int(number))

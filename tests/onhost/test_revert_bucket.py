@@ -13,7 +13,13 @@ from colonnade.model.app import Bucket
 from colonnade.onhost.lib import bucket as client
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.versions import Version, states
-from colonnade.onhost.steps.revert_bucket import bring_back, read_versioning, revert_folder, survey_folder
+from colonnade.onhost.steps.revert_bucket import (
+    bring_back,
+    can_delete_versions,
+    read_versioning,
+    revert_folder,
+    survey_folder,
+)
 from colonnade.operations.backup.versioning import versioning_findings
 from colonnade.operations.restore.earlier_bucket import describe_survey
 from tests.memory_bucket import DENIED, MemoryBucket
@@ -116,6 +122,13 @@ def test_a_bucket_without_versions_is_left_alone_and_doctor_warns(bucket, versio
     assert set(bucket.requests) == {"GET"}
     (finding,) = versioning_findings("backups", *read_versioning(ACCESS))
     assert finding.severity == "warning" and "keeps no versions" in finding.problem
+
+
+@pytest.mark.parametrize("deletes_versions", [True, False])
+def test_doctor_tries_whether_the_key_deletes_a_version_and_leaves_no_object(bucket, deletes_versions):
+    bucket.deletes_versions, before = deletes_versions, bucket.contents()
+    assert [can_delete_versions(ACCESS, 0) for _ in range(2)] == [deletes_versions] * 2
+    assert bucket.contents() == before
 
 
 @pytest.mark.parametrize(("refusal", "findings"), [("403: AccessDenied", 1), ("501: NotImplemented", 1), ("503", 0)])

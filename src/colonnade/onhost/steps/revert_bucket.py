@@ -1,7 +1,7 @@
 """Makes a folder in a bucket with versioning what it was at an earlier moment: docs/design/backups.md.
 
-It only adds versions: a copy of the version of that moment, or the mark of a deletion. So it needs no right to delete a
-version, works under an object lock, and can be undone with a later moment.
+Reverting only adds versions: a copy of the version of that moment, or the mark of a deletion. So it needs no right to
+delete a version, works under an object lock, and can be undone with a later moment.
 """
 
 from __future__ import annotations
@@ -28,6 +28,7 @@ PARALLEL = 16
 ROUNDS = 3
 # Seconds for the copy of an object, which has up to 1 GB.
 COPY_SECONDS = 300
+TEST_OBJECT = "colonnade-test-of-versions"
 BACKUP_LIST = re.compile(r"/backup/[^/]+/backup\.info(\.copy)?$")
 IN_ARCHIVE = re.compile(r"(.+/archive/[^/]+/\d+-\d+)/(?:\w+/)?([0-9A-F]{8}[^/]+)")
 
@@ -58,6 +59,22 @@ def read_versioning(bucket: Bucket, patience: float = PATIENCE) -> tuple[bool | 
     if status != 200:
         return None, describe_refusal(status, answer)
     return b">Enabled</" in answer, ""
+
+
+def can_delete_versions(bucket: Bucket, patience: float) -> bool:
+    """Writes a test object, and returns whether the key can delete its version for good. Raises Failed."""
+    key = f"{bucket['folder']}/{TEST_OBJECT}"
+    _require(bucket, f"write {key}", "PUT", key, body=b"written by colonnade doctor; it can be deleted\n")
+    written = [version for version in _list_versions(bucket, key) if version.is_latest and version.etag]
+    if not written:
+        raise Failed(f"the bucket lists no version of {key}")
+    status, answer = send(bucket, "DELETE", key, f"versionId={quote(written[0].id, safe='')}", patience=patience)
+    if status < 300:
+        return True
+    send(bucket, "DELETE", key, patience=patience)
+    if status >= 500 or status == 429:
+        raise Failed(describe_refusal(status, answer))
+    return False
 
 
 def survey_folder(bucket: Bucket, moment: float) -> Survey:
