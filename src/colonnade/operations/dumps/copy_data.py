@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from colonnade.components.shared.postgres.psql import psql
 from colonnade.errors import Exit, UserError
@@ -16,6 +15,7 @@ from colonnade.operations.caches import EMPTIED
 from colonnade.operations.database_servers import find_primary
 from colonnade.operations.dumps.dump_mask import Mask
 from colonnade.operations.dumps.dumps import export_database, plan_database_import, run_import
+from colonnade.operations.dumps.scratch import scratch_folder
 from colonnade.operations.dumps.sources import Source
 from colonnade.operations.session import Session
 from colonnade.operations.uploads.uploads import copy_uploads
@@ -41,16 +41,16 @@ async def copy_data(source: Session, target: Session, app: App, mask: Path | Non
         target.log(f"The database of {app.name} on {servers} is replaced by {data}.")
         target.log(EMPTIED)
         await target.operator.ask(f"Overwrite {target.site.name} ({target.site.domain})?")
-    with TemporaryDirectory(prefix="colonnade-") as folder:
-        dump = Path(folder, "dump")
+    with scratch_folder() as folder:
+        dump = folder / "dump"
         target.log(f"reads the database of {source.site.name}")
         await export_database(source, original, dump)
         planned = await plan_database_import(target, app, Source(source.site.name, dump))
         await run_import(target, replace(planned, mask=masking, finishing={"jobs": STOP_JOBS}))
     if original.uploads and app.uploads:
-        with TemporaryDirectory(prefix="colonnade-") as folder:
-            await copy_uploads(source, original, Path(folder), to_site=False)
-            target.log(f"{await copy_uploads(target, app, Path(folder), to_site=True)} uploaded files are copied")
+        with scratch_folder() as folder:
+            await copy_uploads(source, original, folder, to_site=False)
+            target.log(f"{await copy_uploads(target, app, folder, to_site=True)} uploaded files are copied")
 
 
 async def start_jobs(session: Session, app: App) -> None:
