@@ -15,7 +15,7 @@ from colonnade.onhost.programs.public_certificates.settings import (
 )
 
 # Seconds. These refuse a record with less, and lexicon does not raise it for them.
-LEAST_TTL = {"desec": 3600, "inwx": 300}
+LEAST_TTL = {"arvancloud": 600, "desec": 3600, "inwx": 300, "luadns": 300, "namesilo": 3600, "wedos": 300}
 
 
 def dns_resources(dns: DnsTable, vault: Vault, root: str, settings: str) -> Iterable[Resource]:

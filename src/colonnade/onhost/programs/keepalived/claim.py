@@ -46,6 +46,8 @@ class Provider(ABC):
     def call(self, method: str, path: str, body: Any = None) -> Any:
         """Sends a request to the provider's API, and returns its JSON answer."""
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"}
+        # Cloudflare, which is in front of some providers, refuses Python's own name.
+        headers["User-Agent"] = "colonnade"
         data = json.dumps(body).encode() if body else None
         request = urllib.request.Request(f"{self.api}{path}", data, headers, method=method)
         with urllib.request.urlopen(request, timeout=SECONDS) as answer:
