@@ -24,8 +24,17 @@ FILES = Path(__file__).parent / "files"
 """Files of every machine, at the paths they have there."""
 BASE = ("ca-certificates", "dbus", "iproute2", "openssh-server", "procps", "python3", "sudo", "systemd", "systemd-sysv")
 """No libpam-systemd: a login would start a session manager for root each time. sudo: as rented servers have it."""
-BARE = ("iproute2", "openssh-server", "python3", "systemd", "systemd-sysv")
+OF_CLOUD_IMAGES = ("dbus", "libpam-systemd", "systemd-resolved", "systemd-timesyncd")
+BARE = ("iproute2", "openssh-server", "python3", "systemd", "systemd-sysv", *OF_CLOUD_IMAGES)
 """All packages of a bare image. iproute2: every server has it for its network."""
+BARE_FILES = Path(__file__).parent / "bare_files"
+"""What a bare machine has in addition to FILES."""
+AS_RENTED = (
+    "unmask systemd-logind.service",
+    "mask systemd-networkd-wait-online.service",
+    "enable late-address.service systemd-resolved.service systemd-timesyncd.service",
+)
+"""What systemctl does last in a bare image."""
 NOT_ON_SERVERS = ("etc/postgresql-common", "etc/systemd/system-preset")
 """Of FILES. A bare image lacks them, so packages enable their units and create clusters as on a rented server."""
 MASKED = ("console-getty.service", "getty.target", "systemd-logind.service")
@@ -181,7 +190,8 @@ def _failure(lines: list[str]) -> UserError:
 
 def _command(part: Path, packages: Sequence[str], suite: str, base: Path | None) -> list[str]:
     """Returns the mmdebstrap command that builds the image."""
-    copy = f'cp -r --no-preserve=ownership,mode {shlex.quote(str(FILES))}/. "$1"'
+    folders = " ".join(f"{shlex.quote(str(path))}/." for path in (FILES, *([BARE_FILES] if packages == BARE else [])))
+    copy = f'cp -r --no-preserve=ownership,mode {folders} "$1"'
     included = BARE if packages == BARE else sorted({*BASE, *packages})
     # mmdebstrap does not read by itself what apt needs for this computer's mirror, such as a proxy and certificates.
     settings = mirror.host_settings("Acquire::http", "Acquire::https", *mirror.DATE_CHECKS)
@@ -190,6 +200,7 @@ def _command(part: Path, packages: Sequence[str], suite: str, base: Path | None)
         *(_on_top(base, packages) if base else first),
         '--customize-hook=chroot "$1" systemctl preset-all',
         f'--customize-hook=chroot "$1" systemctl mask {" ".join(MASKED)}',
+        *(f'--customize-hook=chroot "$1" systemctl {words}' for words in AS_RENTED if packages == BARE),
         *(f"--aptopt={line}" for line in settings),
     ]
     # In a mount namespace of its own: were it killed, what it mounts into the image would stay and be deleted with it.

@@ -81,7 +81,7 @@ def identify(spec: LabSpec, machine: Machine, operator: str) -> bool:
         (root / "etc/hosts").write_text(f"127.0.0.1 localhost\n::1 localhost\n{machine.address} {machine.name}\n")
         keys.replace(root / "etc/hostname", f"{machine.name}\n", 0o644)
         if spec.name_server:
-            (root / "etc/resolv.conf").write_text(f"nameserver {spec.name_server}\n")
+            keys.replace(root / "etc/resolv.conf", f"nameserver {spec.name_server}\n", 0o644)
     if not (machine.upper / LOOP_DEVICES).exists():
         (root / LOOP_DEVICES).parent.mkdir(exist_ok=True)
         keys.replace(root / LOOP_DEVICES, LOOP_NODES, 0o644)

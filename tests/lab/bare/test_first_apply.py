@@ -21,8 +21,8 @@ from tests.sites import ROOT
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1500)]
 SERVERS = ("a", "b", "c")
-# The second only holds up a shutdown during an upgrade.
-OF_DEBIAN = ("systemd-", "unattended-upgrades.")
+# The last only holds up a shutdown during an upgrade.
+OF_DEBIAN = ("user@", "systemd-", "unattended-upgrades.")
 # A socket starts one for each request.
 ON_REQUEST = "colonnade-reconnect@"
 SERVICES = "systemctl list-units --type=service --state=running,failed --plain --no-legend | cut -d' ' -f1"
@@ -60,7 +60,9 @@ def source_of(site):
 def test_a_bare_machine_has_no_daemon_and_no_preparation_for_one(bare):
     packages = on(bare, "a", "dpkg-query -W -f '${Package} '").split()
     assert {"openssh-server", "python3"} <= set(packages)
-    assert not {"haproxy", "nftables", "curl", "dbus", "sudo"} & set(packages)
+    assert not {"haproxy", "nftables", "curl", "sudo"} & set(packages)
+    on(bare, "a", "systemctl is-active systemd-timesyncd && systemctl is-active systemd-resolved")
+    assert "/user.slice/" in on(bare, "a", "cat /proc/self/cgroup")
     on(bare, "a", "test ! -e /etc/postgresql-common && test ! -e /etc/systemd/system-preset")
 
 
@@ -93,6 +95,12 @@ def test_the_site_serves_and_a_second_apply_changes_nothing(site):
     assert "nothing to do" in site.run("apply", "-e", "lab", "--yes").stdout
 
 
+def test_nothing_of_the_cloud_image_is_left_outdated_and_logins_weigh_little(site):
+    assert on(site, "a", "systemctl show --value -p MainPID systemd-timesyncd").strip() == "0"
+    assert on(site, "a", "systemctl show --value -p CPUWeight user.slice").strip() == "10"
+    assert "has replaced" not in site.run("doctor", "-e", "lab", check=False).stdout
+
+
 def test_node_exporter_can_ask_systemd_before_the_first_reboot(site):
     on(site, "a", "busctl call org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.DBus.Peer Ping")
 
@@ -114,6 +122,7 @@ def test_a_later_apply_installs_through_the_firewall_after_the_source_was_lost(s
     nspawn.halt(source_of(site))
     site.lab("start", "c")
     on(site, "c", "nft list table inet colonnade && dpkg --purge socat && apt-get clean && rm -r /var/lib/apt/lists/*")
+    on(site, "c", "echo 'deb file:/no-such-vendor ./' >/etc/apt/sources.list.d/broken.list && ! apt-get -qq update")
     assert "c: prepare install socat" in site.run("apply", "-e", "lab", "--yes").stderr
     on(site, "c", "socat -V")
 

@@ -209,6 +209,16 @@ def test_an_update_that_fails_stops_before_the_restart(world: World) -> None:
     assert ("restart", "app1") not in world.events
 
 
+@pytest.mark.parametrize(("unit", "stops"), [("nginx.service", True), ("vendor-agent.service", False)])
+def test_only_a_unit_of_the_site_that_cannot_restart_stops_the_patch(world: World, unit: str, stops: bool) -> None:
+    def fail() -> None:
+        raise UserError("web1", f"{unit} could not restart")
+
+    world.units, world.after["restart web1"] = (unit,), fail
+    outcome = patched(world, web1=PENDING)
+    assert (bool(outcome.stopped), "web1" in world.drained) == (stops, stops)
+
+
 def test_the_next_run_begins_there_and_gives_it_back(world: World) -> None:
     world.begun, world.drained = {"web1"}, {"web1": None}
     outcome = patched(world, app2=PENDING, web1=ServerUpdates(begun=True))

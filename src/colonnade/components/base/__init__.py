@@ -37,6 +37,7 @@ CLOUD_HOSTS = "/etc/cloud/templates/hosts.debian.tmpl"
 # sshd keeps the first value that it reads: before 50-cloud-init.conf, which may allow passwords.
 SSHD = "/etc/ssh/sshd_config.d/10-colonnade.conf"
 SSHD_DROP_IN = "/etc/systemd/system/ssh.service.d/50-colonnade.conf"
+TIMESYNCD = "systemd-timesyncd.service"
 SOURCES = "/etc/chrony/sources.d/colonnade.sources"
 UPGRADES = "/etc/apt/apt.conf.d/52colonnade"
 NIGHTS = "/etc/apt/apt.conf.d/53colonnade-nights"
@@ -160,6 +161,8 @@ def clock(layout: Layout) -> Iterable[Resource]:
         yield File(SOURCES, text(layout, SOURCES))
     # A container shares its host's clock: chrony rests there by a condition of its own unit.
     yield Unit("chrony.service", restart_on=(SOURCES,) if has_servers else (), conditional=True)
+    # chrony's package removes that of timesyncd, whose daemon would go on running.
+    yield Task("stop timesyncd", f"! systemctl --quiet is-active {TIMESYNCD} || systemctl stop {TIMESYNCD}")
 
 
 def update_days(layout: Layout, server: Server) -> tuple[int, ...]:

@@ -1,6 +1,7 @@
 """What other code may import of this component."""
 
 from colonnade.components.base import SSHD, UNDRAIN, journal_bytes
+from colonnade.components.base.diagnostics import UNTIL_REBOOT
 from colonnade.components.base.leases import (
     drain_script,
     drained_by_operator,
@@ -15,6 +16,7 @@ __all__ = [
     "KEY_FILES",
     "SSHD",
     "UNDRAIN",
+    "UNTIL_REBOOT",
     "drain_script",
     "drained_by_operator",
     "hold_script",

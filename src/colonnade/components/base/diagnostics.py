@@ -15,8 +15,23 @@ UNITS = "systemctl list-units --state=failed --plain --no-legend"
 PACKAGES = "dpkg-query -W -f '${db:Status-Abbrev} ${Package}\\n'"
 REBOOT = shell_script("components/base", "needs-reboot")
 OLD_PROGRAMS = shell_script("components/base", "old-programs")
-# A restart of these ends sessions or cuts others off: they wait for the next reboot.
-UNTIL_REBOOT = ("dbus", "getty@", "console-getty", "serial-getty@", "systemd-logind", "systemd-networkd", "user@")
+# A restart would end sessions or the network, or cut others off from the bus. All of systemd runs OpenSSL's library,
+# whose updates are no reason to reboot: these wait for the next one.
+UNTIL_REBOOT = (
+    "dbus",
+    "dhcpcd",
+    "hc-net-ifup@",
+    "ifup@",
+    "getty@",
+    "console-getty",
+    "serial-getty@",
+    "NetworkManager",
+    "networking",
+    "systemd-logind",
+    "systemd-networkd",
+    "user@",
+    "wpa_supplicant",
+)
 # In a container chrony does not run: the clock is that of its host.
 CLOCK = "! systemctl --quiet is-active chrony.service || chronyc -c tracking"
 # etcd complains of clocks that are further apart than 1 s.

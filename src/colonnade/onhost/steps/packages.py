@@ -121,11 +121,11 @@ def install_packages(names: list[str]) -> None:
     """Updates the package lists and installs the packages, without restarting services."""
     finish_interrupted()
     with without_restarts():
-        done = fetch_lists(lambda *words: apt_with_activity("updating package lists", *words))
-        if done.returncode == 0:
-            done = apt_with_activity("installing packages", *KEEP, "--no-install-recommends", "install", *names)
+        # A broken source of another vendor fails the update, although the packages can be installed.
+        update = fetch_lists(lambda *words: apt_with_activity("updating package lists", *words))
+        done = apt_with_activity("installing packages", *KEEP, "--no-install-recommends", "install", *names)
         if done.returncode:
-            raise Failed("apt-get could not install {}".format(" ".join(names)), done.stdout)
+            raise Failed("apt-get could not install {}".format(" ".join(names)), update.stdout + done.stdout)
 
 
 def require_reboot() -> None:

@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable, Mapping
 from colonnade.apply.unit_changes import readiness
 from colonnade.components import discover
 from colonnade.components.app.api import process_units
+from colonnade.components.base.api import UNTIL_REBOOT
 from colonnade.model.app import App
 from colonnade.model.design import ServerDesign
 from colonnade.model.plan import PREPARE, Change
@@ -18,23 +19,6 @@ from colonnade.onhost.steps.plan_steps import RestartUnit, StopApp
 # What every process uses from its start to its end, or what starts them all. Kernels are packages of their own.
 REBOOT_AFTER = ("dbus-daemon", "libc6", "systemd")
 KERNEL = "linux-image-"
-# A restart would end sessions or the network, or cut others off from the bus. All of systemd runs OpenSSL's library,
-# whose updates are no reason to reboot: these wait for the next one.
-LEFT_ALONE = (
-    "dbus",
-    "dhcpcd",
-    "hc-net-ifup@",
-    "ifup@",
-    "getty@",
-    "console-getty",
-    "serial-getty@",
-    "NetworkManager",
-    "networking",
-    "systemd-logind",
-    "systemd-networkd",
-    "user@",
-    "wpa_supplicant",
-)
 
 
 def needs_reboot(package: str) -> bool:
@@ -49,7 +33,7 @@ def packages_of_units(design: ServerDesign) -> dict[str, tuple[str, ...]]:
 
 def units_to_restart(outdated: Iterable[str]) -> tuple[str, ...]:
     """Return the units with old files that a patch may restart."""
-    return tuple(name for name in outdated if not name.startswith(LEFT_ALONE))
+    return tuple(name for name in outdated if not name.startswith(UNTIL_REBOOT))
 
 
 def upgrade_changes(design: ServerDesign, packages: int, reboot: str) -> tuple[Change, ...]:

@@ -11,7 +11,7 @@ from colonnade.apply.steps import apply_changes
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.design import Design
-from colonnade.model.plan import Change
+from colonnade.model.plan import PREPARE, Change
 from colonnade.model.progress import Progress, Report, WaitLine
 from colonnade.model.site import Role, Server
 from colonnade.observe.visitor_cas import visitor_cas
@@ -124,10 +124,22 @@ class Turn:
                 await self.connections.reboot(self.server)
             self.log(self.server.name, f"rebooted in {monotonic() - started:.0f} s")
             return []
-        if changes := restart_changes(site, design, restarts["units"]):
-            await self._apply(changes)
-            self.log(self.server.name, f"restarted {', '.join(change.target for change in changes)}")
+        await self._restart_units(restart_changes(site, design, restarts["units"]))
         return outdated_apps(site, restarts["units"])
+
+    async def _restart_units(self, changes: tuple[Change, ...]) -> None:
+        """Restarts the units. The failure of a unit that is not the site's is a warning: the site's health decides."""
+        restarted = []
+        for change in changes:
+            try:
+                await self._apply((change,))
+                restarted.append(change.target)
+            except UserError as error:
+                if change.component != PREPARE or error.exit_code != Exit.FAILED:
+                    raise
+                self.log(self.server.name, f"warning: {change.target} could not restart, and is not the site's")
+        if restarted:
+            self.log(self.server.name, f"restarted {', '.join(restarted)}")
 
     async def _restart(self, apps: list[App]) -> None:
         """Gives each app a new generation. The server is in rotation by now, or the undrain would wake the old one."""
