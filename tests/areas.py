@@ -62,7 +62,7 @@ GATE = Area(
     "onhost/steps/plan_steps onhost/steps/probe onhost/steps/patroni_probe "
     "onhost/steps/compiled_programs "
     "onhost/steps/read.py onhost/steps/replace_files onhost/lib/ onhost/steps/__init__ onhost/programs/__init__ "
-    "operations/__init__ operations/deploy/__init__ "
+    "operations/__init__ operations/deploy/__init__ operations/deploy/*/__init__ "
     "operations/opening operations/operator operations/scripts operations/selection operations/session "
     "operations/commands operations/own_addresses operations/site_state operations/status",
 )
@@ -107,12 +107,12 @@ AREAS = {
         Cost(9, 9.3),
         _in("lab/guestbook", "addresses health_checks replicas slow_balancer access_log connection_pool")
         + _in("lab/guestbook", "deploy reboot patch"),
-        "components/haproxy components/nginx components/local_proxy apply/drain operations/deploy/health_gate "
-        "operations/deploy/gate_ operations/deploy/step_back onhost/steps/https "
+        "components/haproxy components/nginx components/local_proxy apply/drain "
+        "operations/deploy/gates/ operations/deploy/record/step_back onhost/steps/https "
         "operations/drain cli/drain onhost/steps/drains onhost/steps/release onhost/steps/worker "
-        "operations/deploy/deploy.py operations/deploy/fleet_state operations/deploy/releases operations/deploy/roll "
-        "operations/deploy/preflight "
-        "operations/deploy/server_ components/shared/generations components/shared/haproxy "
+        "operations/deploy/deploy.py operations/deploy/releases operations/deploy/rollback "
+        "operations/deploy/preflight operations/deploy/record/fleet_state operations/deploy/servers/roll "
+        "operations/deploy/servers/server_ components/shared/generations components/shared/haproxy "
         "operations/patch/order",
     ),
     "bare": Area(
@@ -126,13 +126,14 @@ AREAS = {
     "browsers": Area(
         Cost(27, 11.2),
         "lab/browsers",
-        "operations/deploy/own_assets operations/deploy/hashed_files onhost/steps/page_files init/stacks/node_",
+        "operations/deploy/files/own_assets operations/deploy/files/hashed_files onhost/steps/page_files "
+        "init/stacks/node_",
     ),
     "buckets": Area(
         Cost(23, 6.5),
         _in("lab/backups", "total_loss") + _in("lab", "uploads_in_bucket going_live earlier_bucket"),
         "operations/backup/*bucket operations/readiness operations/try_alerts onhost/lib/*bucket onhost/steps/*bucket "
-        "operations/restore/from_bucket operations/backup/recovery_sheet operations/deploy/kept_release cli/alerts "
+        "operations/restore/from_bucket operations/backup/recovery_sheet operations/deploy/saved/kept_ cli/alerts "
         "onhost/steps/try_receivers operations/lab_bucket lab/bucket lab/s3_server observe/shared_bucket "
         "onhost/lib/versions operations/restore/earlier_bucket",
     ),
@@ -145,9 +146,9 @@ AREAS = {
     "ci": Area(
         Cost(6, 1.4),
         _in("lab", "deploy_key"),
-        "components/deploy_keys onhost/programs/deploy_keys operations/deploy/*key model/deploy_key "
+        "components/deploy_keys onhost/programs/deploy_keys operations/deploy/access/*key model/deploy_key "
         "onhost/steps/release "
-        "operations/deploy/connect",
+        "operations/deploy/access/connect operations/deploy/access/build_targets",
     ),
     "custom-domains": Area(
         Cost(6, 4.8),
@@ -232,8 +233,8 @@ AREAS = {
         Cost(4, 1.7),
         _in("lab/finishing", "finishing") + _in("components", "job_runs"),
         "onhost/programs/app/stop onhost/programs/app/run_job onhost/programs/app/kill_timer "
-        "onhost/programs/app/*-run components/app/*old?copies onhost/steps/old_copies operations/deploy/old_copies "
-        "operations/deploy/kill_old onhost/steps/schedules",
+        "onhost/programs/app/*-run components/app/*old?copies onhost/steps/old_copies "
+        "operations/deploy/servers/old_copies operations/deploy/kill_old onhost/steps/schedules",
     ),
     "generated": Area(Cost(4, 1.3), _in("generated", "designs daemons"), "design spec/tables components/*/options.py"),
     "growing": Area(
@@ -243,7 +244,7 @@ AREAS = {
         Cost(10, 1.6),
         _in("lab/generations", "settings background"),
         "apply/generations cli/restart cli/maintenance operations/maintenance operations/deploy/restart "
-        "operations/deploy/process_gate onhost/steps/app_ onhost/steps/background onhost/steps/generations "
+        "operations/deploy/gates/process_gate onhost/steps/app_ onhost/steps/background onhost/steps/generations "
         "onhost/steps/in_use onhost/steps/pausing "
         "components/app/alerts components/app/background components/app/bounds components/app/job_metrics "
         "components/app/settings",
@@ -257,27 +258,27 @@ AREAS = {
     "images": Area(
         Cost(12, 6.4),
         _in("lab", "images guestbook_image"),
-        "operations/deploy/build/image operations/deploy/build/layer onhost/steps/*layers onhost/steps/file_lists "
-        "operations/deploy/send_release",
+        "build/image build/layer onhost/steps/*layers onhost/steps/file_lists operations/deploy/files/send_release",
     ),
     "builds": Area(
         Cost(9, 4.1),
         _in("lab", "foreign_images written_image container_engines"),
-        "operations/deploy/build/container operations/deploy/build/build_ operations/deploy/build/dockerignore "
+        "build/container build/build_ build/dockerignore "
         "init/translate/python_image init/python/compiled_packages init/stacks/written_image",
     ),
     "interruptions": Area(
         Cost(5, 1.2),
         _in("lab/generations", "interruptions"),
         "onhost/steps/candidates onhost/lib/own_program onhost/steps/unfinished observe/unfinished_changes "
-        "operations/deploy/leases onhost/lib/transient_units",
+        "operations/deploy/servers/leases onhost/lib/transient_units",
     ),
     "interruptions-model": Area(
         Cost(12, 2.0),
         _in("operations/deploy", "interruptions absences"),
-        "onhost/lib/generation onhost/steps/generation operations/deploy/rollout onhost/lib/live_record "
-        "operations/deploy/history operations/deploy/record_lines operations/deploy/release_terms "
-        "operations/deploy/change_numbers onhost/steps/change_number",
+        "onhost/lib/generation onhost/steps/generation operations/deploy/servers/rollout onhost/lib/live_record "
+        "operations/deploy/record/history operations/deploy/record/record_lines "
+        "operations/deploy/saved/release_terms "
+        "operations/deploy/record/change_numbers onhost/steps/change_number",
     ),
     "leases": Area(Cost(1, 3.8), _in("components", "lease"), "onhost/programs/app/*lease"),
     "life-apps": Area(Cost(15, 5.3), _in("lab/life", "apps")),
@@ -306,7 +307,7 @@ AREAS = {
     "migrations": Area(
         Cost(9, 5.4),
         _in("operations/deploy/migrations", "guard") + _in("lab/sessions", "migrations"),
-        "operations/deploy/migration onhost/steps/migrate components/app/*migration",
+        "operations/deploy/migrations/migration onhost/steps/migrate components/app/*migration",
     ),
     "model": Area(
         Cost(2, 1.0),
@@ -342,8 +343,9 @@ AREAS = {
         _in("lab/outages", "runtimes long_work healthy_traffic survival repairs drills"),
         "observe/front_pages observe/refusals components/shared/concurrency "
         "observe/app_outages observe/visitors observe/connections */status_report onhost/steps/visitor_results "
-        "components/patroni/scripts/integer-keys operations/deploy/free_connections drill/*overload drill/fault/flood "
-        "operations/deploy/scripts/unused-connections onhost/programs/app/abandoned_ onhost/programs/app/worker_ "
+        "components/patroni/scripts/integer-keys operations/deploy/servers/free_connections "
+        "drill/*overload drill/fault/flood "
+        "operations/deploy/servers/scripts onhost/programs/app/abandoned_ onhost/programs/app/worker_ "
         "onhost/programs/databases/*connection onhost/programs/databases/long_work onhost/programs/databases/watch_ "
         + " ".join(f"{ENDPOINTS}/{name}" for name in ADMISSION_RULES),
         alone=True,
@@ -351,7 +353,7 @@ AREAS = {
     "own-python": Area(
         Cost(3, 1.5),
         _in("lab", "own_python"),
-        "operations/deploy/build/interpreter operations/deploy/build/conda_forge operations/deploy/build/pythons "
+        "build/interpreter build/conda_forge build/pythons "
         "operations/effective_settings operations/old_python onhost/steps/bytecode onhost/steps/collect",
     ),
     "patch": Area(
@@ -393,8 +395,8 @@ AREAS = {
     ),
     "recipes": Area(
         Cost(9, 6.8),
-        _in("operations/deploy", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes compose_readings"),
-        "operations/deploy/build init cli/init",
+        _in("build", "bundle mistakes") + _in("apps", "recipes") + _in("lab", "recipes compose_readings"),
+        "build/ init cli/init",
     ),
     "recipes-queues": Area(
         Cost(12, 7.8),
@@ -406,9 +408,9 @@ AREAS = {
     "recipes-uploads": Area(
         Cost(10, 5.5),
         _in("lab", "recipes_with_uploads"),
-        "operations/deploy/build/static_files onhost/steps/collect onhost/lib/opened_files "
-        "operations/deploy/collect_static "
-        "operations/deploy/kept_output",
+        "build/static_files onhost/steps/collect onhost/lib/opened_files "
+        "operations/deploy/files/collect_static "
+        "operations/deploy/files/kept_output",
     ),
     "recovery": Area(
         Cost(9, 2.7),
@@ -483,14 +485,13 @@ AREAS = {
         _in("lab/standby", "takeovers"),
         "operations/standby cli/standby onhost/steps/takeover_ onhost/programs/pgbackrest/follow "
         "components/*/partner "
-        "operations/deploy/release_copies",
+        "operations/deploy/saved/release_copies",
     ),
     "ten-servers": Area(Cost(15, 7.2), _in("lab/ten_servers", "apply http deploy failures rotation django")),
     "trio": Area(
         Cost(23, 7.5),
         _in("lab/trio", "site addresses etcd_restart memory_limit ports timeline releases"),
-        "components/etcd onhost/programs/etcd design/ports operations/deploy/watch_ onhost/steps/visitor_ "
-        "operations/deploy/visitor_ operations/deploy/errors_verdict operations/deploy/page_counts "
+        "components/etcd onhost/programs/etcd design/ports operations/deploy/visitors/ onhost/steps/visitor_ "
         "components/app/*record?watch onhost/programs/app/watch_record onhost/programs/app/missed onhost/steps/held",
     ),
     "try": Area(
@@ -510,7 +511,7 @@ AREAS = {
         _in("lab/trio", "uploads uploads_failures"),
         "components/uploads onhost/steps/uploads operations/uploads apply/send_program cli/uploads "
         "onhost/steps/install_program "
-        "operations/deploy/fetch_programs",
+        "operations/deploy/files/fetch_programs",
     ),
     "week": Area(
         Cost(3, 3.8),

@@ -15,9 +15,9 @@ CHANGE_SITES = ("operations", "apply")
 OWN_SLEEPS = {
     "operations/top.py": 2,  # samples at an interval
     "operations/patch/health.py": 1,  # watches a healthy site for a fixed time
-    "operations/deploy/health_gate.py": 1,  # watches healthy workers for a fixed time
-    "operations/deploy/leases.py": 1,  # renews at an interval
-    "operations/deploy/migration.py": 1,  # backs off before the next attempt
+    "operations/deploy/gates/health_gate.py": 1,  # watches healthy workers for a fixed time
+    "operations/deploy/servers/leases.py": 1,  # renews at an interval
+    "operations/deploy/migrations/migration.py": 1,  # backs off before the next attempt
 }
 SCRIPT = re.compile(r"\b(SELECT|INSERT INTO|CREATE TABLE|DROP [A-Z]+)\b|; (do|then)\b|\$\(|\|\| exit\b")
 OWN_SCRIPTS = {
@@ -26,7 +26,7 @@ OWN_SCRIPTS = {
     "components/exporters/patched.py": "one command, whose text has lines",
     "components/patroni/diagnostics/query.py": "one line before a generated command",
     "onhost/steps/migrate.py": "for a unit that outlives the agent, which brings only modules",
-    "operations/deploy/build/image_start.py": "joins scripts with the generated lines of an image's configuration",
+    "build/image_start.py": "joins scripts with the generated lines of an image's configuration",
 }
 
 

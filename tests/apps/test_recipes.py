@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.build import requirements
+from colonnade.build.bundle import build
 from colonnade.components.app.environment import environment
 from colonnade.model.site import Role, Site
-from colonnade.operations.deploy.build import requirements
-from colonnade.operations.deploy.build.bundle import build
 from colonnade.spec import load
 from tests.sites import ROOT, VAULT, design_of
 

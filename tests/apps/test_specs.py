@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from colonnade.build import ignore
+from colonnade.build import source_tree as tree
 from colonnade.model.site import Role, Site
-from colonnade.operations.deploy.build import ignore
-from colonnade.operations.deploy.build import source_tree as tree
 from colonnade.spec import load
 from tests.apps.conftest import EXAMPLES
 

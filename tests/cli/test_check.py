@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.build.source_tree import read_source
 from colonnade.cli.check import check
 from colonnade.errors import UserError
-from colonnade.operations.deploy.build.source_tree import read_source
-from tests.operations.deploy.source_packages import COMPILES, source_package
+from tests.build.source_packages import COMPILES, source_package
 
 SPEC = """name = "shop"
 domain = "shop.example.com"
@@ -88,7 +88,7 @@ def test_a_second_check_asks_no_index(spec: Path, monkeypatch: pytest.MonkeyPatc
     source_package(spec.parent / "shop/index", "plain")
     require(spec, f"{LOCAL}plain==1\n")
     check(spec)
-    monkeypatch.setattr("colonnade.operations.deploy.build.uv._binary", lambda: "/there/is/no/uv")
+    monkeypatch.setattr("colonnade.build.uv._binary", lambda: "/there/is/no/uv")
     check(spec)
 
 

@@ -47,7 +47,7 @@ except KeyboardInterrupt:
 ASKS = r"operator\.(ask|confirm)\("
 SOURCE = Path(colonnade.__file__).parent
 # Their callers look at `yes`.
-CALLED_WITHOUT_YES = ["operations/deploy/step_back.py:announce", "operations/remove_operator.py:_confirm"]
+CALLED_WITHOUT_YES = ["operations/deploy/record/step_back.py:announce", "operations/remove_operator.py:_confirm"]
 
 
 @contextmanager

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from colonnade.cli.output.releases import as_document, as_text, listed
-from colonnade.operations.deploy.fleet_state import AppState
+from colonnade.operations.deploy.record.fleet_state import AppState
 from tests.operations.deploy.test_fleet_state import line, standing
 
 HISTORY = (line("old"), line("new"))

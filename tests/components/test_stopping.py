@@ -13,7 +13,7 @@ import pytest
 
 from colonnade.onhost.programs.app import stopping
 from colonnade.onhost.programs.app.stopping import stop_unit
-from tests.operations.deploy.test_stop_signal import run_script
+from tests.build.test_stop_signal import run_script
 from tests.operations.dumps.postgres_on_loopback import wait_until
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="servers run Linux")

@@ -8,6 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.build.archive import Member
+from colonnade.build.uploads import linked
 from colonnade.components.nginx.options import NginxOptions
 from colonnade.components.pgbackrest.options import BackupOptions
 from colonnade.components.uploads.api import uploads_unit
@@ -17,8 +19,6 @@ from colonnade.model.layout import OutboundPort
 from colonnade.model.probe import Output, Status
 from colonnade.model.resources import File, Program, Unit
 from colonnade.onhost.programs.uploads.format import environment
-from colonnade.operations.deploy.build.archive import Member
-from colonnade.operations.deploy.build.uploads import linked
 from tests.sites import VAULT, design_of, example, file_of, with_options, with_uploads
 
 MOUNT = "/srv/colonnade/web/uploads/files"

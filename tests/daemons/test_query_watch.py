@@ -129,7 +129,7 @@ def test_connections_are_freed_only_when_none_is_left(server, layout):
         until(lambda: query in queries(), "no connection")
 
     def free_connections() -> None:
-        sql = sql_script("operations/deploy", "unused-connections")
+        sql = sql_script("operations/deploy/servers", "unused-connections")
         server.run(f"{AS_POSTGRES} psql -X", with_values(sql, app="plain", workers="colonnade-plain@"))
 
     used = ["LISTEN news", "SELECT pg_advisory_lock(100)"]

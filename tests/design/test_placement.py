@@ -19,7 +19,7 @@ from colonnade.model.probe import ProbeFacts, Reading, Status
 from colonnade.model.resources import File
 from colonnade.observe.placement import placed_tiers, without_holder
 from colonnade.operations.delete_data import DiskDeletion
-from colonnade.operations.deploy.deploy_key import require_same_terms
+from colonnade.operations.deploy.access.deploy_key import require_same_terms
 from colonnade.operations.unused_data import unused_data_findings
 from colonnade.spec import load
 from colonnade.spec.scaling import Order, without_placements

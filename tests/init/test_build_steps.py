@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from colonnade.operations.deploy.build import ignore
+from colonnade.build import ignore
 from tests.init.projects import django, flask, initialised
 
 COLLECT = "python manage.py collectstatic --noinput"

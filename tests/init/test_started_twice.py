@@ -15,9 +15,9 @@ from pathlib import Path
 import pytest
 from uv import find_uv_bin
 
+from colonnade.build.app_servers import DRIVER, PACKAGES
 from colonnade.cli.init import init
 from colonnade.components.app.environment import environment
-from colonnade.operations.deploy.build.app_servers import DRIVER, PACKAGES
 from colonnade.spec import load
 from colonnade.spec.checks.unanswered import refuse_unanswered
 from tests.init.projects import write

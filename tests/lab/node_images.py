@@ -6,8 +6,8 @@ import platform
 import subprocess
 from pathlib import Path
 
+from colonnade.build import conda_forge
 from colonnade.init.stacks.node_image import NODE
-from colonnade.operations.deploy.build import conda_forge
 from tests.lab.podman import DEBIAN, has, import_debian
 
 FULL, SLIM = f"docker.io/library/node:{NODE}", f"docker.io/library/node:{NODE}-slim"

@@ -10,11 +10,11 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.build.bundle import Bundle, build
+from colonnade.build.wheels import Target
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.container_image import ContainerImage
-from colonnade.operations.deploy.build.bundle import Bundle, build
-from colonnade.operations.deploy.build.wheels import Target
 from tests.lab.docker import docker
 from tests.lab.podman import DEBIAN, import_debian, podman
 

@@ -15,9 +15,9 @@ from pathlib import Path
 import pytest
 from uv import find_uv_bin
 
+from colonnade.build.app_servers import PACKAGES
 from colonnade.components.app.workers import port
 from colonnade.model.resources import File
-from colonnade.operations.deploy.build.app_servers import PACKAGES
 from tests.lua.proxy import PATIENCE, until
 from tests.sites import file_of
 

@@ -9,7 +9,7 @@ import pytest
 from colonnade.cli.main import build
 from colonnade.model.verbs import VERBS
 from colonnade.onhost.steps import lock, release_state
-from colonnade.operations.deploy.visitor_log import VisitorLog
+from colonnade.operations.deploy.visitors.visitor_log import VisitorLog
 from colonnade.operations.opening import opening
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet

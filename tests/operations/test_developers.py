@@ -16,7 +16,7 @@ from colonnade.model.container_image import ContainerImage
 from colonnade.model.operator_keys import OperatorKeys
 from colonnade.onhost.lib.developer_keys import unit_mark
 from colonnade.onhost.steps import removed_developers as on_server
-from colonnade.operations.deploy.developer import find_developer
+from colonnade.operations.deploy.access.developer import find_developer
 from colonnade.operations.operator import Operator
 from colonnade.operations.remove_operator import manual_steps
 from colonnade.operations.removed_developers import advice_lines

@@ -14,7 +14,7 @@ from colonnade.cli.common import session as cli_session
 from colonnade.errors import Exit, UserError
 from colonnade.operations import apply, apply_guards, scale
 from colonnade.operations.deploy import deploy, preflight
-from colonnade.operations.deploy.step_back import StepBack
+from colonnade.operations.deploy.record.step_back import StepBack
 from colonnade.operations.operator import Operator
 from colonnade.operations.recover import recover
 from colonnade.operations.recover.decide import Action, Step

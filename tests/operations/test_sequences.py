@@ -16,7 +16,8 @@ from colonnade.observe.detached import DetachedCommands
 from colonnade.operations import apply, apply_guards, drain, scale
 from colonnade.operations.backup import backup, making
 from colonnade.operations.backup.listing import Backup
-from colonnade.operations.deploy import connect, rollback
+from colonnade.operations.deploy import rollback
+from colonnade.operations.deploy.access import connect
 from colonnade.operations.dumps import dumps as import_export
 from colonnade.operations.patch import patch
 from colonnade.operations.patch.server_updates import ServerUpdates

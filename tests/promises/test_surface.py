@@ -11,9 +11,9 @@ from dataclasses import replace
 
 import pytest
 
+from colonnade.build.check import check
+from colonnade.build.wheels import Target
 from colonnade.errors import UserError
-from colonnade.operations.deploy.build.check import check
-from colonnade.operations.deploy.build.wheels import Target
 from colonnade.spec import load
 from tests.promises.releases import RELEASES, ROOT, record_path
 from tests.promises.specs import write_project

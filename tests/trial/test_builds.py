@@ -8,9 +8,9 @@ from types import SimpleNamespace
 
 import pytest
 
+from colonnade.build.bundle import build
 from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.operations.deploy.build.bundle import build
 from colonnade.remote.waiting import Wait
 from colonnade.trial import builds, changes
 

@@ -19,7 +19,7 @@ EXCEPTIONS = {
     "model/site_version.py": "refuses a site of another version",
     "operations/opening/last_apply.py": "refuses to undo the apply of a newer version",
     "cli/apply.py": "--overwrite allows that",
-    "operations/deploy/release_terms.py": "reads the releases in a bucket, which a lost site cannot migrate",
+    "operations/deploy/saved/release_terms.py": "reads the releases in a bucket, which a lost site cannot migrate",
 }
 
 

@@ -7,6 +7,9 @@ from typing import Annotated
 
 import typer
 
+from colonnade.build.check import check as check_app
+from colonnade.build.local_databases import local_database_note
+from colonnade.build.uv import UnreachableError
 from colonnade.cli.common.developer import own_developer
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
@@ -26,10 +29,7 @@ from colonnade.init.stacks.build_variables import build_variable_notes
 from colonnade.model.app import App
 from colonnade.model.finding import Finding
 from colonnade.model.readiness import Item
-from colonnade.operations.deploy.build.check import check as check_app
-from colonnade.operations.deploy.build.local_databases import local_database_note
-from colonnade.operations.deploy.build.uv import UnreachableError
-from colonnade.operations.deploy.build_targets import build_targets
+from colonnade.operations.deploy.access.build_targets import build_targets
 from colonnade.spec import Loaded
 from colonnade.spec.checks.problems import fail_on
 from colonnade.spec.checks.unanswered import refuse_unanswered

@@ -11,6 +11,7 @@ from typing import Annotated, Any
 
 import typer
 
+from colonnade.build.bundle import Bundle
 from colonnade.cli.common.app_option import AppsOption, selected_apps
 from colonnade.cli.common.developer import own_developer
 from colonnade.cli.common.first_certificate import with_authority
@@ -31,12 +32,11 @@ from colonnade.model.plan import Plan
 from colonnade.operations import apply as applying
 from colonnade.operations.apply_guards import Allowed
 from colonnade.operations.deploy import deploy as operation
-from colonnade.operations.deploy.build.bundle import Bundle
-from colonnade.operations.deploy.connect import Deployer, bundles
+from colonnade.operations.deploy.access.connect import Deployer, bundles
+from colonnade.operations.deploy.access.deploy_key import DeployKey, take_deploy_key
 from colonnade.operations.deploy.deploy import Deployed, Options
-from colonnade.operations.deploy.deploy_key import DeployKey, take_deploy_key
 from colonnade.operations.deploy.preflight import Questions, SettingsDiffer, foresee_steps_back, refuse_steps_back
-from colonnade.operations.deploy.step_back import StepBack, announce
+from colonnade.operations.deploy.record.step_back import StepBack, announce
 from colonnade.operations.rehearse import rehearse as rehearsing
 from colonnade.spec.checks.unanswered import refuse_unanswered
 

@@ -23,8 +23,8 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.onhost.lib.unit_names import parse_unit
 from colonnade.operations import detached
-from colonnade.operations.deploy.developer import DeveloperKey
-from colonnade.operations.deploy.developer_exec import chosen_server, exec_line
+from colonnade.operations.deploy.access.developer import DeveloperKey
+from colonnade.operations.deploy.access.developer_exec import chosen_server, exec_line
 from colonnade.operations.deploy.run_command import in_release
 from colonnade.remote.terminal import on_terminal
 

@@ -10,6 +10,7 @@ from typing import Annotated
 
 import typer
 
+from colonnade.build.requirements import has_requirements
 from colonnade.cli.common.options import DEFAULT_FILE, OutputOption, YesOption
 from colonnade.cli.common.session import log, print_json
 from colonnade.cli.output import live_area
@@ -22,7 +23,6 @@ from colonnade.init.recognise import Recognised, recognise
 from colonnade.init.translate.draft import Draft
 from colonnade.init.translate.spec_text import SERVERS, spec_text
 from colonnade.init.translate.valid_keys import drop_invalid
-from colonnade.operations.deploy.build.requirements import has_requirements
 from colonnade.spec import starter
 from colonnade.spec.server_list import read_server_list
 from colonnade.spec.suggested_roles import suggest

@@ -26,8 +26,8 @@ from colonnade.model.container_image import SHELL_PACKAGE
 from colonnade.model.resources import Package
 from colonnade.observe.status_json import dashboard_url
 from colonnade.onhost.lib.sizes import format_size
-from colonnade.operations.deploy.build_targets import build_targets
-from colonnade.operations.deploy.connect import bundles
+from colonnade.operations.deploy.access.build_targets import build_targets
+from colonnade.operations.deploy.access.connect import bundles
 from colonnade.operations.lab_bucket import make_up_keys, played_buckets, start_buckets
 from colonnade.operations.own_addresses import require_lab
 from colonnade.spec import Loaded, load

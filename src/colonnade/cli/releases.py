@@ -12,9 +12,9 @@ from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.output.releases import as_document, as_text
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
-from colonnade.operations.deploy.developer import DeveloperKey
-from colonnade.operations.deploy.fleet_state import AppState
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.access.developer import DeveloperKey
+from colonnade.operations.deploy.record.fleet_state import AppState
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.remote.fleet import open_fleet
 
 

@@ -14,7 +14,7 @@ from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOp
 from colonnade.cli.common.session import Session, check_addresses, lower_priority, open_session, terminal
 from colonnade.cli.deploy import ReachableOption, may_ask
 from colonnade.operations.deploy import rollback as operation
-from colonnade.operations.deploy.deploy_key import take_deploy_key
+from colonnade.operations.deploy.access.deploy_key import take_deploy_key
 
 
 def rollback(

@@ -14,8 +14,8 @@ from colonnade.cli.common.run_in_app import AppOption, ServerOption, run_in_app
 from colonnade.components.app.api import claim_properties, run_now
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App, Job
-from colonnade.operations.deploy.developer import DeveloperKey
-from colonnade.operations.deploy.developer_exec import chosen_server, job_line
+from colonnade.operations.deploy.access.developer import DeveloperKey
+from colonnade.operations.deploy.access.developer_exec import chosen_server, job_line
 from colonnade.operations.deploy.run_command import Invocation
 from colonnade.remote.terminal import on_terminal
 from colonnade.spec.checks.problems import nearest

@@ -30,7 +30,7 @@ from colonnade.remote.fleet import Fleet, open_fleet
 from colonnade.remote.waiting import waiting_for
 
 if TYPE_CHECKING:
-    from colonnade.operations.deploy.developer import DeveloperKey
+    from colonnade.operations.deploy.access.developer import DeveloperKey
 
 CLEAR_SCREEN = "\x1b[2J\x1b[H"
 # A person reads about one screen in this time.
@@ -87,7 +87,7 @@ async def _watch(session: Session, output: str) -> NoReturn:
 async def _as_developer(developer: DeveloperKey, output: str, *, watch: bool) -> str:
     """Prints the status of each of the developer's apps, and returns the worst verdict."""
     # Here, not above: an operator needs nothing of a deploy.
-    from colonnade.operations.deploy.developer_status import read_app_status
+    from colonnade.operations.deploy.access.developer_status import read_app_status
 
     while True:
         statuses = await asyncio.gather(*(read_app_status(developer, app) for app in developer.apps(None)))

@@ -9,6 +9,7 @@ import termios
 from collections.abc import Collection
 from contextlib import suppress
 
+from colonnade.build.pythons import python_refusal
 from colonnade.components.nftables.api import NftablesOptions
 from colonnade.design.mail_ports import line_to_open, mail_port
 from colonnade.errors import Exit, UserError
@@ -16,7 +17,6 @@ from colonnade.init.python.uploads import unshared_uploads
 from colonnade.model.app import App
 from colonnade.model.python_versions import DEBIANS
 from colonnade.model.site import Site
-from colonnade.operations.deploy.build.pythons import python_refusal
 from colonnade.spec import Loaded
 from colonnade.trial.cures import CAUTIONS, Offer, is_accepted
 from colonnade.trial.facts.errors import python_cure

@@ -24,11 +24,11 @@ from colonnade.operations.apply_guards import (
     require_same_plan,
 )
 from colonnade.operations.backup.bucket import bucket_error
-from colonnade.operations.deploy.fetch_programs import fetch_programs
+from colonnade.operations.deploy.files.fetch_programs import fetch_programs
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.restart import apply_settings
-from colonnade.operations.deploy.server_steps import AppServers
-from colonnade.operations.deploy.visitor_errors import read_visitors, report_errors
+from colonnade.operations.deploy.servers.server_steps import AppServers
+from colonnade.operations.deploy.visitors.visitor_errors import read_visitors, report_errors
 from colonnade.operations.opening.last_apply import record_apply, record_beginning
 from colonnade.operations.opening.opening import lock_site
 from colonnade.operations.opening.stale_spec import stale_spec_error, with_this_apply

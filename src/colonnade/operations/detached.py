@@ -16,8 +16,8 @@ from colonnade.observe.detached import read_detached
 from colonnade.observe.run_probes import Readings, run_probes
 from colonnade.onhost.lib.unit_names import detached_unit, parse_unit
 from colonnade.onhost.steps.detached import Detached, Start, public_words, start_detached, stop_detached
-from colonnade.operations.deploy.developer import DeveloperKey
-from colonnade.operations.deploy.developer_exec import chosen_server
+from colonnade.operations.deploy.access.developer import DeveloperKey
+from colonnade.operations.deploy.access.developer_exec import chosen_server
 from colonnade.operations.deploy.run_command import (
     PROBED,
     app_servers,

@@ -8,12 +8,12 @@ import shutil
 import tempfile
 from pathlib import Path
 
+from colonnade.build import conda_forge
+from colonnade.build.cache import new_folder
 from colonnade.errors import UserError
 from colonnade.lab import LabSpec, bucket, s3_server
 from colonnade.lab.sudo import as_root
 from colonnade.model.progress import Log
-from colonnade.operations.deploy.build import conda_forge
-from colonnade.operations.deploy.build.cache import new_folder
 from colonnade.operations.session import Session
 from colonnade.spec import Loaded
 from colonnade.spec.lab_buckets import BUCKET_CA, LabBucket, lab_buckets

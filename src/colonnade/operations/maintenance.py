@@ -14,8 +14,8 @@ from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Role, Site
 from colonnade.onhost.steps import pausing
 from colonnade.onhost.steps.background import pause_mark
-from colonnade.operations.deploy.process_gate import LOOK_EVERY, ProcessGate, ProcessWatch, require_running
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.gates.process_gate import LOOK_EVERY, ProcessGate, ProcessWatch, require_running
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.detached import require_no_detached
 from colonnade.operations.opening.closing_notes import remove_note
 from colonnade.operations.opening.opening import open_operation

@@ -7,6 +7,8 @@ import json
 from collections.abc import Iterator, Mapping
 from datetime import UTC, date, datetime
 
+from colonnade.build.cache import default_cache
+from colonnade.build.interpreter import VERSIONS, look_up
 from colonnade.components.app.api import root
 from colonnade.errors import UserError
 from colonnade.model.app import App
@@ -15,8 +17,6 @@ from colonnade.model.python_versions import END_OF_LIFE
 from colonnade.model.site import Role, Site
 from colonnade.observe.doctor.findings import unchecked
 from colonnade.onhost.steps.content import read_texts
-from colonnade.operations.deploy.build.cache import default_cache
-from colonnade.operations.deploy.build.interpreter import VERSIONS, look_up
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
 

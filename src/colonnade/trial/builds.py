@@ -10,15 +10,15 @@ from dataclasses import dataclass
 from pathlib import Path
 from posixpath import relpath
 
+from colonnade.build import front_end
+from colonnade.build.archive import Member
+from colonnade.build.bundle import Bundle
+from colonnade.build.cache import digests
+from colonnade.build.source_tree import Source, read_source
+from colonnade.build.uploads import kept_folders
 from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.operations.deploy.build import front_end
-from colonnade.operations.deploy.build.archive import Member
-from colonnade.operations.deploy.build.bundle import Bundle
-from colonnade.operations.deploy.build.cache import digests
-from colonnade.operations.deploy.build.source_tree import Source, read_source
-from colonnade.operations.deploy.build.uploads import kept_folders
-from colonnade.operations.deploy.connect import bundles
+from colonnade.operations.deploy.access.connect import bundles
 from colonnade.operations.session import Session
 
 PYTHON_FILE = re.compile(

@@ -9,9 +9,9 @@ from contextlib import suppress
 from pathlib import Path
 from time import monotonic
 
+from colonnade.build.front_end import copied_folder
+from colonnade.build.ignore import is_environment
 from colonnade.model.app import App
-from colonnade.operations.deploy.build.front_end import copied_folder
-from colonnade.operations.deploy.build.ignore import is_environment
 from colonnade.spec import Loaded
 
 EVERY = 0.25

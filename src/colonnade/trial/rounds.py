@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 from http import HTTPStatus
 from time import monotonic
 
+from colonnade.build.bundle import Bundle
 from colonnade.components.nftables.api import NftablesOptions
 from colonnade.components.pgbouncer.api import RECONNECT
 from colonnade.errors import Exit, UserError
@@ -19,9 +20,8 @@ from colonnade.model.site import Site
 from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.in_use import prune_releases
 from colonnade.onhost.steps.release import set_links
-from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.releases import Releases
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.session import Session
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet

@@ -17,7 +17,7 @@ from colonnade.model.plan import GENERATION
 from colonnade.model.site import SSH_PORT, Access, Server
 from colonnade.onhost.steps.content import read_texts
 from colonnade.onhost.steps.trial_server import Host, read_host, write_mark
-from colonnade.operations.deploy.fetch_programs import fetch_programs
+from colonnade.operations.deploy.files.fetch_programs import fetch_programs
 from colonnade.operations.operator import Operator
 from colonnade.operations.session import Session
 from colonnade.remote.agent import ask

@@ -20,8 +20,8 @@ from urllib.parse import urlsplit
 import uv
 
 from colonnade import lab
+from colonnade.build.app_servers import PACKAGES
 from colonnade.lab import apt_sources, image, nspawn
-from colonnade.operations.deploy.build.app_servers import PACKAGES
 from colonnade.spec.lab_network import lab_network
 from tests.pinned_wheels import download_pinned
 from tests.sites import ROOT

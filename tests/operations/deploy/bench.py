@@ -10,18 +10,18 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
+from colonnade.build.bundle import Bundle, build
 from colonnade.components.app.sandbox import APPLIED
 from colonnade.components.app.settings import settings_files
 from colonnade.design import lay_out
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.site import Role
-from colonnade.operations.deploy.build.bundle import Bundle, build
 from colonnade.operations.deploy.deploy import make_live
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.restart import apply_settings, restart_app
 from colonnade.operations.deploy.rollback import return_to
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from tests.operations.deploy.fleet import Killed, World
 from tests.sites import VAULT, designed
 

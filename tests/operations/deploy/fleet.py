@@ -43,9 +43,10 @@ from colonnade.onhost.steps import (
     unfinished,
 )
 from colonnade.onhost.steps import release_state as survey
-from colonnade.operations.deploy import health_gate as gate
-from colonnade.operations.deploy import process_gate, server_steps
-from colonnade.operations.deploy.gate_route import Route
+from colonnade.operations.deploy.gates import health_gate as gate
+from colonnade.operations.deploy.gates import process_gate
+from colonnade.operations.deploy.gates.gate_route import Route
+from colonnade.operations.deploy.servers import server_steps
 from colonnade.remote import agent, waiting
 from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet

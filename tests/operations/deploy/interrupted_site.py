@@ -15,9 +15,9 @@ from colonnade.model.app import Job, Process
 from colonnade.model.site import Role
 from colonnade.observe import unfinished_changes
 from colonnade.onhost.steps import app_survey
-from colonnade.operations.deploy import health_gate, process_gate
-from colonnade.operations.deploy.health_gate import HealthGate
-from colonnade.operations.deploy.key_servers import KeyServers
+from colonnade.operations.deploy.access.key_servers import KeyServers
+from colonnade.operations.deploy.gates import health_gate, process_gate
+from colonnade.operations.deploy.gates.health_gate import HealthGate
 from colonnade.operations.deploy.restart import _restart_process
 from colonnade.remote.fleet import Fleet
 from tests.operations.deploy.bench import Bench

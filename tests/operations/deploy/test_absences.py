@@ -10,7 +10,8 @@ from itertools import pairwise, product
 import pytest
 
 from colonnade.model.drain import HOLD_SECONDS
-from colonnade.operations.deploy import record_lines, releases
+from colonnade.operations.deploy import releases
+from colonnade.operations.deploy.record import record_lines
 from tests.operations.deploy.absent_site import add_second_app, apply, deploy, look, note, releases_running, survey
 from tests.operations.deploy.interrupted_site import make_site
 from tests.operations.deploy.snapshots import joined, restore, save

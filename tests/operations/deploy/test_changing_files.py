@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from colonnade.build.source_tree import IN_MEMORY, read_source
 from colonnade.errors import UserError
-from colonnade.operations.deploy.build.source_tree import IN_MEMORY, read_source
 from tests.operations.deploy.bench import Bench
 
 
@@ -42,5 +42,5 @@ def test_a_file_that_is_gone_since_the_folder_was_listed(bench: Bench, monkeypat
         (bench.folder / "backup").unlink(missing_ok=True)
         return False
 
-    monkeypatch.setattr("colonnade.operations.deploy.build.source_tree.is_private", vanishing)
+    monkeypatch.setattr("colonnade.build.source_tree.is_private", vanishing)
     assert "backup" not in [member.name for member in read_source(bench.folder).members]

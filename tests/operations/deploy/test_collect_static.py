@@ -11,7 +11,7 @@ import pytest
 from colonnade.components.app.environment import placeholders
 from colonnade.errors import UserError
 from colonnade.model.app import App, Uploads
-from colonnade.operations.deploy import collect_static
+from colonnade.operations.deploy.files import collect_static
 from tests.operations.deploy.bench import Bench
 
 pytestmark = pytest.mark.slow

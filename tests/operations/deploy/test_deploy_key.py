@@ -28,8 +28,8 @@ from colonnade.model.resources import ARCHIVES, File
 from colonnade.model.site import Role
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.programs.deploy_keys.deploy_requests import checked
-from colonnade.operations.deploy.deploy_key import VARIABLE, require_same_terms, take_deploy_key
-from colonnade.operations.deploy.key_servers import KeyServers
+from colonnade.operations.deploy.access.deploy_key import VARIABLE, require_same_terms, take_deploy_key
+from colonnade.operations.deploy.access.key_servers import KeyServers
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.opening.run_record import recorded_run, write_event
 from colonnade.operations.operator import Operator

@@ -27,8 +27,8 @@ from colonnade.onhost.lib.developer_keys import ROOT, SERVE
 from colonnade.onhost.programs.deploy_keys import deploy_key, deploy_requests, developer_commands
 from colonnade.onhost.programs.deploy_keys.developer_requests import checked, checked_command_line
 from colonnade.onhost.programs.deploy_keys.grant import Person
-from colonnade.operations.deploy.developer_exec import best_server, exec_line
-from colonnade.operations.deploy.key_servers import KeyServers
+from colonnade.operations.deploy.access.developer_exec import best_server, exec_line
+from colonnade.operations.deploy.access.key_servers import KeyServers
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.restart import restart_app
 from colonnade.operations.opening.run_record import recorded_run, write_event

@@ -11,12 +11,12 @@ from typing import Any
 
 import pytest
 
+from colonnade.build.wheels import Target
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from colonnade.model.plan import PROGRAMS, Change, Plan
 from colonnade.model.resources import Program
-from colonnade.operations.deploy import fetch_programs
-from colonnade.operations.deploy.build.wheels import Target
+from colonnade.operations.deploy.files import fetch_programs
 from tests.apply.world import applied, read
 
 CONTENT = b"\x7fELF" + bytes(14) + b"\x3e\x00" + b"its code"

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from colonnade.model.site import Role, Server
-from colonnade.operations.deploy.fleet_state import (
+from colonnade.operations.deploy.record.fleet_state import (
     AppState,
     Generation,
     Intent,
@@ -15,7 +15,7 @@ from colonnade.operations.deploy.fleet_state import (
     Slot,
     Worker,
 )
-from colonnade.operations.deploy.history import irreversible_since, last_live, previous
+from colonnade.operations.deploy.record.history import irreversible_since, last_live, previous
 
 NOTHING: dict[str, Any] = {}
 

@@ -15,8 +15,8 @@ from colonnade.errors import UserError
 from colonnade.observe.https import Answer
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.steps import https
-from colonnade.operations.deploy import gate_route
-from colonnade.operations.deploy.gate_route import Balancers, Route
+from colonnade.operations.deploy.gates import gate_route
+from colonnade.operations.deploy.gates.gate_route import Balancers, Route
 from colonnade.remote.fleet import Fleet
 from tests.observe.test_https import server_context
 from tests.sites import designed

@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from colonnade.onhost.steps import page_files
-from colonnade.operations.deploy.hashed_files import hashed_folder, own_files, warning_lines
+from colonnade.operations.deploy.files.hashed_files import hashed_folder, own_files, warning_lines
 from tests.observe.test_https import server_context
 from tests.sites import example
 

@@ -14,10 +14,10 @@ from colonnade.components.local_proxy import GATE_HEADER, gate_password
 from colonnade.model.site import Role
 from colonnade.observe.https import Answer
 from colonnade.onhost.steps.https import VISITORS
-from colonnade.operations.deploy import gate_route
-from colonnade.operations.deploy import health_gate as module
-from colonnade.operations.deploy.gate_replies import VISITS, Reply
-from colonnade.operations.deploy.health_gate import HealthGate, Unhealthy
+from colonnade.operations.deploy.gates import gate_route
+from colonnade.operations.deploy.gates import health_gate as module
+from colonnade.operations.deploy.gates.gate_replies import VISITS, Reply
+from colonnade.operations.deploy.gates.health_gate import HealthGate, Unhealthy
 from colonnade.remote import waiting
 from tests.sites import designed
 

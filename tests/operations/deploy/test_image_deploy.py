@@ -10,8 +10,8 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.model.container_image import ContainerImage
+from tests.build.engine import FakeEngine
 from tests.operations.deploy.bench import Bench
-from tests.operations.deploy.engine import FakeEngine
 
 
 @pytest.fixture

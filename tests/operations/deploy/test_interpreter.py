@@ -15,18 +15,18 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.build.bundle import build
+from colonnade.build.check import check
+from colonnade.build.conda_forge import MIRROR
+from colonnade.build.uv import UnreachableError
+from colonnade.build.wheels import DEBIAN_13, Target
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.onhost.steps.release import variables
 from colonnade.operations import old_python
-from colonnade.operations.deploy.build.bundle import build
-from colonnade.operations.deploy.build.check import check
-from colonnade.operations.deploy.build.conda_forge import MIRROR
-from colonnade.operations.deploy.build.uv import UnreachableError
-from colonnade.operations.deploy.build.wheels import DEBIAN_13, Target
-from colonnade.operations.deploy.kept_release import ReleaseStore
-from tests.operations.deploy.channel import PLACEHOLDER, publish_python, served
-from tests.operations.deploy.source_packages import source_package
+from colonnade.operations.deploy.saved.kept_release import ReleaseStore
+from tests.build.channel import PLACEHOLDER, publish_python, served
+from tests.build.source_packages import source_package
 from tests.operations.deploy.test_kept_release import Bucket
 from tests.sites import designed
 

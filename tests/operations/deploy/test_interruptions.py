@@ -19,8 +19,8 @@ import pytest
 from colonnade.errors import UserError
 from colonnade.model.drain import HOLD_SECONDS
 from colonnade.onhost.steps.candidates import LEASE_SECONDS
-from colonnade.operations.deploy import leases
-from colonnade.operations.deploy.health_gate import HealthGate
+from colonnade.operations.deploy.gates.health_gate import HealthGate
+from colonnade.operations.deploy.servers import leases
 from tests.operations.deploy.interrupted_site import make_site
 from tests.operations.deploy.snapshots import joined, restore, save
 

@@ -8,10 +8,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import cast
 
-from colonnade.operations.deploy.build.archive import Member
-from colonnade.operations.deploy.build.bundle import Bundle
-from colonnade.operations.deploy.build.layer import layer
-from colonnade.operations.deploy.kept_release import ReleaseStore
+from colonnade.build.archive import Member
+from colonnade.build.bundle import Bundle
+from colonnade.build.layer import layer
+from colonnade.operations.deploy.saved.kept_release import ReleaseStore
 from colonnade.remote.connection import Remote
 
 

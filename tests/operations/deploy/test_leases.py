@@ -3,7 +3,7 @@
 import asyncio
 
 from colonnade.model.drain import Drain
-from colonnade.operations.deploy import leases
+from colonnade.operations.deploy.servers import leases
 
 DRAINS = (Drain("app", "a", "a", "drain", "undrain", "", "is drained"),)
 

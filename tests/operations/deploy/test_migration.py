@@ -11,8 +11,8 @@ import pytest
 
 from colonnade.errors import Exit, UserError
 from colonnade.onhost.programs.app.guard_migration import holds_others_up
-from colonnade.operations.deploy import migration, migration_reports
-from colonnade.operations.deploy.migration_reports import describe_wait
+from colonnade.operations.deploy.migrations import migration, migration_reports
+from colonnade.operations.deploy.migrations.migration_reports import describe_wait
 
 BLOCKER = {"pid": 812, "user": "web", "state": "idle in transaction", "since": 0, "statement": "SELECT\n \x1b[2J 1"}
 WAIT = {"event": "waits", "statement": "ALTER TABLE t", "blockers": [BLOCKER]}

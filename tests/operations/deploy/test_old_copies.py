@@ -17,8 +17,8 @@ from colonnade.model.probe import Output, Reading, Status
 from colonnade.observe.status import judge
 from colonnade.observe.status_json import as_document
 from colonnade.operations.deploy.kill_old import kill_old_copies
-from colonnade.operations.deploy.old_copies import naming_old_copies
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.servers.old_copies import naming_old_copies
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.operator import Operator
 from tests.observe.test_status_json import all_well, from_outside
 from tests.sites import example
@@ -132,7 +132,7 @@ def test_a_copy_that_the_failed_command_has_left_is_not_blamed(bench, first, mon
         return {"app1": listed(bench, "app1", since=int(time.time()))}
 
     monkeypatch.setattr(AppServers, "list_old_copies", list_old_copies)
-    monkeypatch.setattr("colonnade.operations.deploy.old_copies.monotonic", iter([0, 600]).__next__)
+    monkeypatch.setattr("colonnade.operations.deploy.servers.old_copies.monotonic", iter([0, 600]).__next__)
     error = failure(bench, UserError("app1", "a worker keeps exiting", detail="MemoryError"))
     assert WORKERS[0] in error.detail and QUEUE not in error.detail
 

@@ -12,7 +12,7 @@ from colonnade.design import lay_out
 from colonnade.errors import UserError
 from colonnade.model.app import Disk, Job, Process
 from colonnade.onhost.steps import pausing
-from colonnade.operations.deploy import process_gate
+from colonnade.operations.deploy.gates import process_gate
 from colonnade.operations.deploy.restart import _restart_process
 from tests.operations.deploy.bench import Bench
 from tests.operations.deploy.machine import Machine

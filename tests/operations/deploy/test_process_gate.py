@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 
 from colonnade.model.app import App, Process
-from colonnade.operations.deploy.fleet_state import as_workers
-from colonnade.operations.deploy.process_gate import ProcessFailed, ProcessWatch
+from colonnade.operations.deploy.gates.process_gate import ProcessFailed, ProcessWatch
+from colonnade.operations.deploy.record.fleet_state import as_workers
 
 
 @pytest.mark.parametrize("unit", ["colonnade-web@1.service", "colonnade-web-queue@1.service"])

@@ -7,9 +7,9 @@ import sys
 from pathlib import Path
 from zipfile import ZipFile
 
+from colonnade.build.bundle import build
+from colonnade.build.wheels import Target
 from colonnade.components.app.sandbox import RELEASES, unit_properties
-from colonnade.operations.deploy.build.bundle import build
-from colonnade.operations.deploy.build.wheels import Target
 from tests.operations.deploy.bench import Bench
 
 # Not the one of a virtual environment, which has no site directory of the user.

@@ -15,9 +15,9 @@ from colonnade.model.probe import Output, Reading
 from colonnade.model.site import Role
 from colonnade.onhost.lib.live_record import SETTINGS, Report, behind, live_value
 from colonnade.onhost.steps import pausing, release
-from colonnade.operations.deploy.change_numbers import choose_number, is_safe, may_be_overruled
-from colonnade.operations.deploy.release_terms import Fit, Term, fit_release, terms_of
+from colonnade.operations.deploy.record.change_numbers import choose_number, is_safe, may_be_overruled
 from colonnade.operations.deploy.run_command import healthy_server
+from colonnade.operations.deploy.saved.release_terms import Fit, Term, fit_release, terms_of
 from colonnade.operations.restore.restore_releases import Choice, changed_since
 from tests.operations.deploy.absent_site import apply, deploy, look, note, releases_running, survey, without
 from tests.operations.deploy.interrupted_site import make_site

@@ -5,8 +5,8 @@ from collections import Counter
 
 import pytest
 
-from colonnade.operations.deploy import server_steps
-from colonnade.operations.deploy.gate_route import Route
+from colonnade.operations.deploy.gates.gate_route import Route
+from colonnade.operations.deploy.servers import server_steps
 from colonnade.remote import agent
 from tests.operations.deploy.fleet import FakeRemote
 from tests.operations.deploy.interrupted_site import make_site

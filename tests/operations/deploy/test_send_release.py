@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.errors import UserError
-from colonnade.operations.deploy import send_release as upload
+from colonnade.operations.deploy.files import send_release as upload
 from tests.operations.deploy.bench import Bench
 from tests.operations.deploy.fleet import FakeRemote
 

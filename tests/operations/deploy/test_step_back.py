@@ -13,7 +13,7 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.onhost.steps.release import revision_variable
-from colonnade.operations.deploy.step_back import announce, older_checkout
+from colonnade.operations.deploy.record.step_back import announce, older_checkout
 from colonnade.operations.operator import Operator
 
 

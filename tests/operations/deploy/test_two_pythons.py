@@ -7,15 +7,15 @@ from pathlib import Path
 
 import pytest
 
+from colonnade.build.archive import Member
+from colonnade.build.bundle import Bundle, build
+from colonnade.build.layer import layer
+from colonnade.build.wheels import Target
 from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.operations.deploy.build.archive import Member
-from colonnade.operations.deploy.build.bundle import Bundle, build
-from colonnade.operations.deploy.build.layer import layer
-from colonnade.operations.deploy.build.wheels import Target
+from tests.build.conftest import Write
+from tests.build.source_packages import source_package
 from tests.operations.deploy.bench import Bench
-from tests.operations.deploy.conftest import Write
-from tests.operations.deploy.source_packages import source_package
 
 OLD, NEW = Target("3.13", "x86_64"), Target("3.14", "x86_64")
 

@@ -10,7 +10,7 @@ from unittest.mock import AsyncMock
 import pytest
 
 from colonnade.errors import Exit, UserError
-from colonnade.operations.deploy.health_gate import HealthGate
+from colonnade.operations.deploy.gates.health_gate import HealthGate
 from tests.operations.deploy.bench import Bench
 
 pytestmark = pytest.mark.slow

@@ -15,7 +15,7 @@ from colonnade.onhost.steps import pausing
 from colonnade.onhost.steps.background import pause_mark
 from colonnade.operations import maintenance
 from colonnade.operations.backup.recovery_target import Goal
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.dumps.room import Room
 from colonnade.operations.opening import unfinished_restore
 from colonnade.operations.opening.unfinished_restore import app_restore_mark

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from colonnade.components.pgbackrest.api import BackupOptions
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.restore.unsaved_releases import find_unsaved_releases
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet

@@ -3,7 +3,7 @@
 import pytest
 
 from colonnade.errors import UserError
-from colonnade.operations.deploy.release_terms import first_saved
+from colonnade.operations.deploy.saved.release_terms import first_saved
 from colonnade.operations.standby.choices import lacks_segment, most_advanced
 from colonnade.operations.standby.following import require_same_database
 

@@ -13,7 +13,7 @@ from colonnade.observe.dashboard.build_snapshot import build_snapshot
 from colonnade.observe.dashboard.snapshot import Observation
 from colonnade.observe.prometheus import Sample
 from colonnade.onhost.steps.follower import has_diverged
-from colonnade.operations.deploy.kept_release import unneeded
+from colonnade.operations.deploy.saved.kept_release import unneeded
 from colonnade.operations.standby.following import lacks_wal
 from tests.operations.standby.pairs import designed, write_pair
 

@@ -21,7 +21,7 @@ from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.programs.standby import standby_watch
 from colonnade.onhost.steps import takeover_marks, takeover_record
 from colonnade.operations import serving_site
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.operator import Operator
 from colonnade.operations.restore.replace_database import STOP, DatabaseReplacement
 from colonnade.operations.standby import apps, hand_over, pair, promotion, site_servers, stand_by, take_over

@@ -9,7 +9,7 @@ from colonnade.cli.common.session import check_addresses, terminal
 from colonnade.spec import load
 
 if TYPE_CHECKING:
-    from colonnade.operations.deploy.developer import DeveloperKey
+    from colonnade.operations.deploy.access.developer import DeveloperKey
 
 
 def own_developer(
@@ -20,7 +20,7 @@ def own_developer(
     if not any(known.developers for known in loaded.site.apps):
         return None
     # Here, not above: `logs` needs nothing else of a deploy.
-    from colonnade.operations.deploy.developer import find_developer
+    from colonnade.operations.deploy.access.developer import find_developer
 
     if developer := find_developer(loaded, app, terminal()):
         check_addresses(loaded)

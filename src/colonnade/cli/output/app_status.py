@@ -14,7 +14,7 @@ from colonnade.observe.status import DEGRADED, DOWN, SERVING, UNKNOWN
 from colonnade.observe.status_json import VERSION
 
 if TYPE_CHECKING:
-    from colonnade.operations.deploy.developer_status import AppStatus
+    from colonnade.operations.deploy.access.developer_status import AppStatus
 
 
 def worst_verdict(statuses: Sequence[AppStatus]) -> str:

@@ -6,8 +6,8 @@ from dataclasses import asdict, dataclass
 from typing import Any
 
 from colonnade.onhost.lib.live_record import SETTINGS
-from colonnade.operations.deploy.fleet_state import AppState
-from colonnade.operations.deploy.history import last_live
+from colonnade.operations.deploy.record.fleet_state import AppState
+from colonnade.operations.deploy.record.history import last_live
 
 VERSION = 1
 COLUMNS = "{:<13} {:<21} {:<23} {:<17} {}"

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from pathlib import PurePosixPath
 
+from colonnade.build import ignore
 from colonnade.errors import UserError
 from colonnade.init import questions
 from colonnade.init.declarations import (
@@ -28,7 +29,6 @@ from colonnade.init.formats.start_commands import MIGRATION
 from colonnade.init.project.documents import as_command, as_table, as_text, read_document, read_text
 from colonnade.init.project.scripts import without_comments
 from colonnade.model.shell_commands import steps_of, words_of
-from colonnade.operations.deploy.build import ignore
 from colonnade.spec.tables.values import PACKAGE
 
 APTFILE, SLUGIGNORE, PROFILE = "Aptfile", ".slugignore", ".profile"

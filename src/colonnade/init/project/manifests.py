@@ -6,9 +6,9 @@ import re
 from contextlib import suppress
 from pathlib import Path
 
+from colonnade.build.project import dependencies
 from colonnade.errors import UserError
 from colonnade.init.project.documents import read_text
-from colonnade.operations.deploy.build.project import dependencies
 
 UNUSED = re.compile(
     r'(?m)^[ \t]*(#|//).*|^.*// indirect$|"(devDependencies|require-dev)"\s*:\s*\{[^}]*'

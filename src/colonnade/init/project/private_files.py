@@ -9,8 +9,8 @@ from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from pathlib import Path
 
+from colonnade.build import ignore
 from colonnade.errors import UserError
-from colonnade.operations.deploy.build import ignore
 from colonnade.spec import user_text
 
 LIST_IGNORED = ("ls-files", "--others", "--ignored", "--exclude-standard", "--directory", "-z")

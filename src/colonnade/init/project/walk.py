@@ -7,8 +7,8 @@ from collections.abc import Collection, Iterator
 from itertools import islice
 from pathlib import Path
 
+from colonnade.build.ignore import is_environment
 from colonnade.init.project.private_files import is_private
-from colonnade.operations.deploy.build.ignore import is_environment
 
 SKIPPED = frozenset(
     {"node_modules", "site-packages", "tests", "test", "e2e", "docs", "examples", "migrations", "__pycache__"}

@@ -7,9 +7,9 @@ import shlex
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
+from colonnade.build.requirements import PLAIN
 from colonnade.init.project.manifests import OF_PYTHON, read_manifests
 from colonnade.model.python_versions import CHOICES
-from colonnade.operations.deploy.build.requirements import PLAIN
 
 WITHOUT_WHEEL = {
     "mysqlclient": "default-libmysqlclient-dev",

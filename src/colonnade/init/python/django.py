@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath
 
+from colonnade.build.app_servers import SITE_SETTINGS
 from colonnade.init import questions
 from colonnade.init.declarations import (
     Command,
@@ -38,7 +39,6 @@ from colonnade.init.python.settings_modules import (
 )
 from colonnade.init.python.sources import DEVELOPERS, Module, argument, name_of, named_from, text_of
 from colonnade.init.python.uploads import uploads_folder
-from colonnade.operations.deploy.build.app_servers import SITE_SETTINGS
 
 MODULE = SITE_SETTINGS.removesuffix(".py")
 NAMES_SETTINGS = re.compile(rf"""((?:{SETTINGS}=|--settings[ =])["']?)(\w[\w.]*)""")

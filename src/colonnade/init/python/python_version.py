@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from colonnade.build.project import read_toml
 from colonnade.errors import UserError
 from colonnade.init import questions
 from colonnade.init.declarations import Declaration, Doubt, Key, Unused
@@ -16,7 +17,6 @@ from colonnade.init.formats.deployment import Deployment
 from colonnade.init.project.documents import as_list, as_table, as_text, read_text
 from colonnade.init.project.private_files import is_private
 from colonnade.model.python_versions import CHOICES, DEBIANS
-from colonnade.operations.deploy.build.project import read_toml
 from colonnade.spec.user_trees import read_json
 
 DEBIANS_RELEASE = f"{DEBIANS}.5"

@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from platform import python_version
 
+from colonnade.build.local_databases import local_database_note
+from colonnade.build.requirements import has_requirements
 from colonnade.init import questions
 from colonnade.init.declarations import Command, Declaration, Doubt, Key, Note, Unused, Variable, web_command
 from colonnade.init.formats import heroku
@@ -20,8 +22,6 @@ from colonnade.init.python import django, web_app
 from colonnade.init.python.commands import for_release, read_start
 from colonnade.init.python.sources import DEVELOPERS, Module, nearest_files
 from colonnade.init.python.variables import variables
-from colonnade.operations.deploy.build.local_databases import local_database_note
-from colonnade.operations.deploy.build.requirements import has_requirements
 
 STARTS_PYTHON = re.compile(r"(?m)^web:.*\b(?:python3?|gunicorn|uvicorn|waitress-serve)\b")
 FAILS_ONCE = "after a failover, each idle connection fails one request"

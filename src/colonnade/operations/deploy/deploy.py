@@ -8,18 +8,18 @@ from contextlib import AbstractContextManager
 from dataclasses import dataclass, field, replace
 from time import perf_counter
 
+from colonnade.build.bundle import Bundle
 from colonnade.model.app import App
 from colonnade.model.progress import TransferProgress, silent
-from colonnade.operations.deploy.build.bundle import Bundle
-from colonnade.operations.deploy.connect import Deployer, open_apps
-from colonnade.operations.deploy.fleet_state import AppState
-from colonnade.operations.deploy.migration import Migration
-from colonnade.operations.deploy.own_assets import read_own_assets, report_own_assets
+from colonnade.operations.deploy.access.connect import Deployer, open_apps
+from colonnade.operations.deploy.files.own_assets import read_own_assets, report_own_assets
+from colonnade.operations.deploy.migrations.migration import Migration
 from colonnade.operations.deploy.preflight import AppDeploy, Questions, ask_questions, survey_apps
-from colonnade.operations.deploy.release_copies import save_in_bucket
+from colonnade.operations.deploy.record.fleet_state import AppState
 from colonnade.operations.deploy.releases import Releases
-from colonnade.operations.deploy.rollout import Checks
-from colonnade.operations.deploy.visitor_errors import read_visitors, report_errors
+from colonnade.operations.deploy.saved.release_copies import save_in_bucket
+from colonnade.operations.deploy.servers.rollout import Checks
+from colonnade.operations.deploy.visitors.visitor_errors import read_visitors, report_errors
 from colonnade.operations.opening.run_record import recorded_run
 
 

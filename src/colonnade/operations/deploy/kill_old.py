@@ -8,9 +8,9 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.progress import server_lines
 from colonnade.onhost.steps.old_copies import kill_units
-from colonnade.operations.deploy.connect import Deployer, open_apps
-from colonnade.operations.deploy.old_copies import describe_copies, find_old_copies
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.access.connect import Deployer, open_apps
+from colonnade.operations.deploy.servers.old_copies import describe_copies, find_old_copies
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.operator import Operator
 from colonnade.remote.waiting import waiting_for
 from colonnade.spec.checks.problems import nearest

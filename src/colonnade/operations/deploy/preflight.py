@@ -6,15 +6,15 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
+from colonnade.build.bundle import Bundle
 from colonnade.components.app.api import differences, fingerprints
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.progress import silent
-from colonnade.operations.deploy.build.bundle import Bundle
-from colonnade.operations.deploy.connect import Deployer, open_apps
-from colonnade.operations.deploy.fleet_state import AppState, ServerAppState
+from colonnade.operations.deploy.access.connect import Deployer, open_apps
+from colonnade.operations.deploy.record.fleet_state import AppState, ServerAppState
+from colonnade.operations.deploy.record.step_back import StepBack, announce, older_checkout
 from colonnade.operations.deploy.releases import Releases
-from colonnade.operations.deploy.step_back import StepBack, announce, older_checkout
 from colonnade.operations.session import Session
 
 

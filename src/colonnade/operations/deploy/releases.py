@@ -10,27 +10,27 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from colonnade.build.bundle import Bundle
+from colonnade.build.cache import default_cache
 from colonnade.errors import UserError
 from colonnade.model.progress import Log, TransferProgress, server_lines
 from colonnade.model.site import Role, Server
 from colonnade.onhost.steps.in_use import prune_releases
 from colonnade.onhost.steps.release import add_to_history, forget_all_migrations, set_links, write_intent
-from colonnade.operations.deploy.build.bundle import Bundle
-from colonnade.operations.deploy.build.cache import default_cache
-from colonnade.operations.deploy.change_numbers import needs_new_line, take_number
-from colonnade.operations.deploy.collect_static import Collection
-from colonnade.operations.deploy.fleet_state import AppState, Intent, ServerAppState
-from colonnade.operations.deploy.gate_route import Balancers
-from colonnade.operations.deploy.health_gate import HealthGate
-from colonnade.operations.deploy.history import last_live
-from colonnade.operations.deploy.leases import Leases
-from colonnade.operations.deploy.migration import Migration, MigrationUnseen
-from colonnade.operations.deploy.record_lines import now, record_settings_of
-from colonnade.operations.deploy.rolling_update import RollbackFailed, RollingUpdate
-from colonnade.operations.deploy.rollout import Checks, Goal
-from colonnade.operations.deploy.send_release import Shipment
-from colonnade.operations.deploy.server_steps import AppServers
-from colonnade.operations.deploy.server_update import ServerUpdates
+from colonnade.operations.deploy.files.collect_static import Collection
+from colonnade.operations.deploy.files.send_release import Shipment
+from colonnade.operations.deploy.gates.gate_route import Balancers
+from colonnade.operations.deploy.gates.health_gate import HealthGate
+from colonnade.operations.deploy.migrations.migration import Migration, MigrationUnseen
+from colonnade.operations.deploy.record.change_numbers import needs_new_line, take_number
+from colonnade.operations.deploy.record.fleet_state import AppState, Intent, ServerAppState
+from colonnade.operations.deploy.record.history import last_live
+from colonnade.operations.deploy.record.record_lines import now, record_settings_of
+from colonnade.operations.deploy.servers.leases import Leases
+from colonnade.operations.deploy.servers.rolling_update import RollbackFailed, RollingUpdate
+from colonnade.operations.deploy.servers.rollout import Checks, Goal
+from colonnade.operations.deploy.servers.server_steps import AppServers
+from colonnade.operations.deploy.servers.server_update import ServerUpdates
 from colonnade.remote.waiting import wait_for_all, waiting_for
 from colonnade.spec.secrets.operator_key import own_name
 

@@ -11,15 +11,15 @@ from colonnade.model.site import Server, runs_on
 from colonnade.onhost.lib.live_record import RELEASE, SETTINGS, behind, live_value, settings_digest
 from colonnade.onhost.steps.in_use import prune_settings
 from colonnade.onhost.steps.unfinished import mark_finished, mark_unfinished
-from colonnade.operations.deploy.connect import Deployer, open_apps
-from colonnade.operations.deploy.fleet_state import AppState, Generation, ServerAppState
-from colonnade.operations.deploy.old_copies import naming_old_copies
-from colonnade.operations.deploy.process_gate import ProcessGate, ProcessWatch, require_running
-from colonnade.operations.deploy.record_lines import record_settings, record_settings_of, share_live_line
+from colonnade.operations.deploy.access.connect import Deployer, open_apps
+from colonnade.operations.deploy.gates.process_gate import ProcessGate, ProcessWatch, require_running
+from colonnade.operations.deploy.record.fleet_state import AppState, Generation, ServerAppState
+from colonnade.operations.deploy.record.record_lines import record_settings, record_settings_of, share_live_line
 from colonnade.operations.deploy.releases import Releases
-from colonnade.operations.deploy.rolling_update import RollbackFailed, RollingUpdate
-from colonnade.operations.deploy.rollout import Checks, Goal
-from colonnade.operations.deploy.visitor_errors import read_visitors, report_errors
+from colonnade.operations.deploy.servers.old_copies import naming_old_copies
+from colonnade.operations.deploy.servers.rolling_update import RollbackFailed, RollingUpdate
+from colonnade.operations.deploy.servers.rollout import Checks, Goal
+from colonnade.operations.deploy.visitors.visitor_errors import read_visitors, report_errors
 from colonnade.operations.opening.run_record import recorded_run
 from colonnade.spec.checks.problems import nearest
 

@@ -8,16 +8,16 @@ from functools import partial
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.site import Role, Server
-from colonnade.operations.deploy.connect import Deployer, open_apps
-from colonnade.operations.deploy.fleet_state import AppState
-from colonnade.operations.deploy.history import irreversible_since, last_live, previous
-from colonnade.operations.deploy.release_copies import choose_in_bucket
+from colonnade.operations.deploy.access.connect import Deployer, open_apps
+from colonnade.operations.deploy.record.fleet_state import AppState
+from colonnade.operations.deploy.record.history import irreversible_since, last_live, previous
+from colonnade.operations.deploy.record.step_back import StepBack, announce, return_of_rolled_back
 from colonnade.operations.deploy.releases import Releases
-from colonnade.operations.deploy.rollout import Checks
-from colonnade.operations.deploy.server_steps import AppServers
-from colonnade.operations.deploy.server_update import ProcessFailedOnServer
-from colonnade.operations.deploy.step_back import StepBack, announce, return_of_rolled_back
-from colonnade.operations.deploy.visitor_errors import read_visitors, report_errors
+from colonnade.operations.deploy.saved.release_copies import choose_in_bucket
+from colonnade.operations.deploy.servers.rollout import Checks
+from colonnade.operations.deploy.servers.server_steps import AppServers
+from colonnade.operations.deploy.servers.server_update import ProcessFailedOnServer
+from colonnade.operations.deploy.visitors.visitor_errors import read_visitors, report_errors
 from colonnade.operations.opening.run_record import recorded_run
 
 

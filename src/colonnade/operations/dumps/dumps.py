@@ -12,7 +12,7 @@ from colonnade.model.site import Role
 from colonnade.operations.caches import EMPTIED, empty_cache
 from colonnade.operations.database_servers import find_primary, find_replica
 from colonnade.operations.deploy.releases import Releases
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.dumps.ask_database import old_database
 from colonnade.operations.dumps.dump_export import export
 from colonnade.operations.dumps.dump_import import Import, plan_import

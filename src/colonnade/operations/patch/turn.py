@@ -17,7 +17,7 @@ from colonnade.model.site import Role, Server
 from colonnade.observe.visitor_cas import visitor_cas
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.restart import restart_app
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.detached import require_no_detached
 from colonnade.operations.patch.drain import ServerDrain
 from colonnade.operations.patch.health import Health

@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 
+from colonnade.build.bundle import Bundle
 from colonnade.components.pgbackrest.api import ROOT, backup_servers
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.progress import Log
 from colonnade.operations.backup.server_programs import run_with_progress
 from colonnade.operations.database_servers import find_replica
-from colonnade.operations.deploy.build.bundle import Bundle
 from colonnade.operations.deploy.releases import Releases
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.rehearse.on_copy import Rehearsed, rehearse_migration
 from colonnade.operations.restore.beside import NO_COPY, archive_wal

@@ -12,7 +12,7 @@ from colonnade.model.app import App
 from colonnade.model.progress import Log
 from colonnade.model.site import Role
 from colonnade.onhost.steps.background import pause_mark
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.maintenance import pause_apps, resume
 from colonnade.operations.opening.closing_notes import Switch, note_path, remove_note, write_note
 from colonnade.operations.session import Session

@@ -19,7 +19,7 @@ from colonnade.operations.backup.server_programs import find_target
 from colonnade.operations.caches import CLEARED, clear_stale, mark_stale
 from colonnade.operations.database_servers import find_primary
 from colonnade.operations.deploy.releases import Releases
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.detached import require_no_detached
 from colonnade.operations.dumps.ask_database import site_database
 from colonnade.operations.dumps.carry_over import carry_runs, carry_sequences

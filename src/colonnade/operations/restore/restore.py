@@ -23,9 +23,9 @@ from colonnade.operations.backup.recovery_target import (
 from colonnade.operations.backup.server_programs import find_target
 from colonnade.operations.caches import CLEARED
 from colonnade.operations.database_servers import FAILOVER, database_fleet, primary_by_files
-from colonnade.operations.deploy.release_copies import choose_in_bucket
 from colonnade.operations.deploy.releases import Releases
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.saved.release_copies import choose_in_bucket
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.opening.unfinished_restore import mark_restore, unfinished_restore
 from colonnade.operations.patch.extensions import update_extensions

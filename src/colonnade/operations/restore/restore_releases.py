@@ -9,10 +9,10 @@ from enum import StrEnum
 
 from colonnade.model.app import App
 from colonnade.onhost.steps.release import forget_all_migrations
-from colonnade.operations.deploy.release_terms import fit_release, terms_of
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.rollback import return_to, usable_releases
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.saved.release_terms import fit_release, terms_of
+from colonnade.operations.deploy.servers.server_steps import AppServers
 
 
 class Choice(StrEnum):

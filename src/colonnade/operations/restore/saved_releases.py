@@ -8,10 +8,10 @@ from datetime import datetime
 from pathlib import Path
 
 from colonnade.components.pgbackrest.api import BACKUP_CONFIG
-from colonnade.operations.deploy.connect import open_apps
+from colonnade.operations.deploy.access.connect import open_apps
 from colonnade.operations.deploy.deploy import Deployed, deploy
-from colonnade.operations.deploy.kept_release import ReleaseStore, read_saved_at
-from colonnade.operations.deploy.release_terms import first_saved, needs_migration
+from colonnade.operations.deploy.saved.kept_release import ReleaseStore, read_saved_at
+from colonnade.operations.deploy.saved.release_terms import first_saved, needs_migration
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import open_fleet
 

@@ -7,7 +7,7 @@ import json
 from colonnade.components.pgbackrest.api import KEEP, BackupOptions, backup_servers
 from colonnade.errors import UserError
 from colonnade.model.finding import Finding
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from colonnade.build.bundle import Bundle
 from colonnade.components.pgbackrest.api import KEEP, PARTNER_CONFIG
 from colonnade.errors import UserError
 from colonnade.model.app import App
@@ -14,14 +15,13 @@ from colonnade.model.partner import Partner
 from colonnade.model.site import Role
 from colonnade.onhost.lib.unit_names import AppUnit
 from colonnade.onhost.steps.follower import read_live_releases
-from colonnade.operations.deploy.build.bundle import Bundle
-from colonnade.operations.deploy.kept_release import ReleaseStore, read_file_times
-from colonnade.operations.deploy.migration import Migration
-from colonnade.operations.deploy.release_terms import first_saved
+from colonnade.operations.deploy.migrations.migration import Migration
 from colonnade.operations.deploy.releases import Releases
-from colonnade.operations.deploy.rolling_update import RollingUpdate
-from colonnade.operations.deploy.rollout import Checks, Goal
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.saved.kept_release import ReleaseStore, read_file_times
+from colonnade.operations.deploy.saved.release_terms import first_saved
+from colonnade.operations.deploy.servers.rolling_update import RollingUpdate
+from colonnade.operations.deploy.servers.rollout import Checks, Goal
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.remote.agent import ask
 

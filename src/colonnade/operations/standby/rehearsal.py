@@ -19,7 +19,7 @@ from colonnade.model.site import Server, host_port
 from colonnade.observe.standby import serving_partner
 from colonnade.onhost.programs.standby.standby_watch import EVERY
 from colonnade.onhost.steps.follower import HEARTBEAT
-from colonnade.operations.deploy.release_terms import needs_migration
+from colonnade.operations.deploy.saved.release_terms import needs_migration
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.rehearse.on_copy import ON_COPY, PROXY, confined, proxy_to_copy, rehearse_migration
 from colonnade.operations.rehearse.rehearse import running_copy

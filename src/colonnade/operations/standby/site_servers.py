@@ -17,7 +17,7 @@ from colonnade.onhost.steps import takeover_record
 from colonnade.onhost.steps.follower import Follower, read_follower
 from colonnade.onhost.steps.takeover_marks import write_stage
 from colonnade.onhost.steps.takeover_record import Takeover
-from colonnade.operations.deploy.server_steps import AppServers
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.session import Session
 from colonnade.operations.standby.situation import Stage
 from colonnade.remote.agent import ask

@@ -17,7 +17,7 @@ from colonnade.onhost.steps.follower import Follower
 from colonnade.onhost.steps.takeover_record import Takeover, newest
 from colonnade.operations.apply import apply_under_lock, preview_apply
 from colonnade.operations.backup.making import make_backups
-from colonnade.operations.deploy.release_terms import needs_migration
+from colonnade.operations.deploy.saved.release_terms import needs_migration
 from colonnade.operations.opening.opening import lock_site
 from colonnade.operations.serving_site import require_partner
 from colonnade.operations.session import Session

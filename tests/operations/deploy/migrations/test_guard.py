@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 import uv
 
-from colonnade.operations.deploy.migration_reports import may_repeat
+from colonnade.operations.deploy.migrations.migration_reports import may_repeat
 from tests.golden.test_accepted import root  # noqa: F401 - a fixture
 from tests.operations.deploy.migrations.database import APPS, running_database
 

@@ -1,0 +1,201 @@
+"""The files of a folder, as members of an archive; and what a module's name means among them."""
+
+from __future__ import annotations
+
+import errno
+import os
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from difflib import get_close_matches
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from colonnade.build.archive import Member, executable
+from colonnade.build.entry_point import missing_entry_point
+from colonnade.build.ignore import deciding, ignored, is_environment, rules
+from colonnade.build.own_files import is_own
+from colonnade.build.private_files import is_private
+from colonnade.errors import UserError
+from colonnade.model.app import App
+
+if TYPE_CHECKING:
+    from colonnade.build.ignore import Rule
+
+Skip = Callable[[Path, bool], bool]
+"""Whether a path is left out, given whether it is a folder."""
+
+
+IN_MEMORY = 1 << 20
+"""Bytes of a file that is read once. Of a larger one, such as a log, a release gets its first size."""
+MOST_FILES = 200_000
+"""A large Django project has 10,000."""
+
+
+@dataclass(frozen=True, slots=True)
+class Source:
+    """An app's own files."""
+
+    members: tuple[Member, ...]
+    private: tuple[str, ...]
+    """Files and folders that were left out because they look private."""
+
+
+def read_source(root: Path, *excluded: str | None) -> Source:
+    """Reads the app's folder without what `.colonnadeignore` names and, unless that file keeps them, without private
+    files.
+
+    Nothing below `excluded` is looked at, which may be large.
+    """
+    private = set[str]()
+    members = _read(root, _left_out(root, excluded, private))
+    return Source(tuple(_first_reads(members)), tuple(sorted(private)))
+
+
+def check_size(root: Path, *excluded: str | None) -> None:
+    """Raises UserError if `read_source` would refuse the folder for its number of files."""
+    _limit_files(root, _left_out(root, excluded, set()))
+
+
+def _left_out(root: Path, excluded: tuple[str | None, ...], private: set[str]) -> Skip:
+    """Returns the test for what a release lacks. The test adds the names of private files to `private`."""
+    ignore_rules = rules(root)
+
+    def skip(path: Path, is_folder: bool) -> bool:
+        """Returns whether to leave the path out. Adds it to `private` if that is the reason."""
+        name = _name(root, path)
+        if name in excluded:
+            return True
+        if rule := deciding(ignore_rules, name, is_folder):
+            return bool(rule.include)
+        if reason := is_private(path, is_folder):
+            private.add(f"{name}/" if is_folder else name)
+        return reason
+
+    return skip
+
+
+def _first_reads(members: Iterable[Member]) -> Iterator[Member]:
+    """Notes each file's content now. A release is one moment of the folder: what changes later is not in it."""
+    for member in members:
+        if not isinstance(member.content, Path):
+            yield member
+            continue
+        with suppress(FileNotFoundError):
+            size = member.content.stat().st_size
+            content = member.content if size > IN_MEMORY else member.content.read_bytes()
+            yield replace(member, content=content, size=size)
+
+
+def read(root: Path, ignore_rules: tuple[Rule, ...]) -> tuple[Member, ...]:
+    """Returns every regular file and inner link under `root` that no rule leaves out, sorted."""
+    return _read(root, lambda path, is_folder: ignored(ignore_rules, _name(root, path), is_folder))
+
+
+def _read(root: Path, skip: Skip) -> tuple[Member, ...]:
+    """Returns the folder's files, sorted by name. Raises if the folder is missing or has too many files."""
+    if not root.is_dir():
+        raise UserError(str(root), "there is no such folder", "set path in colonnade.toml to the app's folder")
+    _limit_files(root, skip)
+    return tuple(sorted(_walk(root, skip), key=lambda member: member.name))
+
+
+def _limit_files(root: Path, skip: Skip) -> None:
+    """Refuses a folder with too many files, before any is read.
+
+    A folder's first file stands for all in a rule such as `logs/*`.
+    """
+    counts = Counter[str]()
+    for folder, folders, files in os.walk(root):
+        directory = Path(folder)
+        folders[:] = [name for name in folders if not _is_skipped(directory / name, skip)]
+        with suppress(FileNotFoundError):
+            if files and not _is_skipped(directory / files[0], skip):
+                counts[_name(root, directory).partition("/")[0]] += len(files)
+        if counts.total() > MOST_FILES:
+            hint = f"name what the app does not need in .colonnadeignore; most are in {counts.most_common(1)[0][0]}/"
+            raise UserError(str(root), f"too many files: expected at most {MOST_FILES:,}", hint)
+
+
+def _walk(root: Path, skip: Skip) -> Iterator[Member]:
+    for folder, folders, files in os.walk(root):
+        directory = Path(folder)
+        links = [name for name in folders if (directory / name).is_symlink()]
+        folders[:] = [name for name in folders if name not in links and not _is_skipped(directory / name, skip)]
+        for path in (directory / name for name in (*files, *links)):
+            # An editor's backup may be gone since the folder was listed.
+            with suppress(FileNotFoundError):
+                if not _is_skipped(path, skip) and (path.is_file() or path.is_symlink()):
+                    yield _member(root, path)
+
+
+def _is_skipped(path: Path, skip: Skip) -> bool:
+    """Returns whether the path is left out. A virtual environment always is: its links would lead out of the tree."""
+    is_folder = path.is_dir()
+    return is_own(path.name) or (is_folder and is_environment(path)) or skip(path, is_folder)
+
+
+def _member(root: Path, path: Path) -> Member:
+    """Returns the file or link as a member. Raises for a link that loops, is absolute or leads out of `root`."""
+    if not path.is_symlink():
+        return Member(_name(root, path), path, executable(path))
+    target = path.readlink()
+    if _is_loop(path):
+        hint = "remove the link, or name it in .colonnadeignore"
+        raise UserError(str(path), f"a loop of links: it leads to {target}, and never to a file", hint)
+    if target.is_absolute() or not path.resolve().is_relative_to(root.resolve()):
+        raise UserError(
+            str(path),
+            f"a link that leads out of the app's folder, to {target}",
+            "copy the file into the folder, or name the link in .colonnadeignore",
+        )
+    # The link's own text may lead through the folder's name, which is another on the servers.
+    return Member(_name(root, path), b"", target=os.path.relpath(path.resolve(), path.parent.resolve()))
+
+
+def _is_loop(link: Path) -> bool:
+    try:
+        link.stat()
+    except OSError as error:
+        return error.errno == errno.ELOOP
+    return False
+
+
+def _name(root: Path, path: Path) -> str:
+    return path.relative_to(root).as_posix()
+
+
+def _check_name(app: App, entry: str, member: Member) -> None:
+    """Raises if the module does not define the name that `entry` has after its colon."""
+    module, _, name = entry.removesuffix("()").partition(":")
+    defined = missing_entry_point(member.read(), name.partition(".")[0])
+    if defined is not None:
+        close = get_close_matches(name, defined, n=1, cutoff=0.4)
+        hint = f'did you mean "{module}:{close[0]}"?' if close else f"name what the module defines: {module}:…"
+        where = f"apps.{app.spec_name}.{'asgi' if app.asgi else 'wsgi'}"
+        raise UserError(where, f'"{entry}": {member.name} defines no {name}', hint)
+
+
+def entry_files(app: App) -> tuple[str, ...]:
+    """Returns the files in which the module of `module:attribute` may be. An app that is a command has none."""
+    module = (app.asgi or app.wsgi or "").partition(":")[0].replace(".", "/")
+    return (f"{module}.py", f"{module}/__init__.py") if module else ()
+
+
+def check_entry(app: App, members: tuple[Member, ...], installed: Path | None) -> None:
+    """Refuses an app whose `module:attribute` is neither in its folder nor among its requirements."""
+    entry = app.asgi or app.wsgi
+    if entry is None:
+        return
+    files = entry_files(app)
+    if existing := next((member for member in members if member.name in files), None):
+        _check_name(app, entry, existing)
+        return
+    if installed is not None and any((installed / file).is_file() for file in files):
+        return
+    raise UserError(
+        f"apps.{app.spec_name}.{'asgi' if app.asgi else 'wsgi'}",
+        f'"{entry}" names no module: {app.path} holds neither {files[0]} nor {files[1]}',
+        "write package.module:attribute as Python imports it from that folder",
+    )

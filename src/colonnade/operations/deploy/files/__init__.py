@@ -1,0 +1,1 @@
+"""The files that a deploy collects, fetches and sends."""

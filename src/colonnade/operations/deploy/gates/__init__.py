@@ -1,0 +1,1 @@
+"""What new workers and processes have to pass before they take over."""

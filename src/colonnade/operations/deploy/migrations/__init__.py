@@ -1,0 +1,1 @@
+"""Runs a release's migration, and words what it reports."""

@@ -1,0 +1,1 @@
+"""What the servers remember of an app: its state, and the history of its changes."""

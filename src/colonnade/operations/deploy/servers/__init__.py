@@ -1,0 +1,1 @@
+"""Takes the app servers from one generation to the next."""

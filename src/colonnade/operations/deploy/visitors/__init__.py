@@ -1,0 +1,1 @@
+"""What visitors get while an app changes, and afterwards."""
