@@ -27,10 +27,3 @@ def run_documented(site: LabSite, heading: str, **replacements: str) -> str:
     """All that they print."""
     runs = [site.run(*words, timeout=900) for words in documented(heading, **replacements)]
     return "".join(done.stderr + done.stdout for done in runs)
-
-
-def documented_drill(heading: str) -> list[str]:
-    """What follows `drill run` in that section."""
-    ((command, subcommand, *words),) = documented(heading)
-    assert (command, subcommand) == ("drill", "run")
-    return words[: words.index("-e")]

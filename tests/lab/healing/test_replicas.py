@@ -10,7 +10,6 @@ import pytest
 
 from tests.lab.backups.queries import keys
 from tests.lab.database import LOCAL, PATRONICTL, journal, limited, roles, rows, sql
-from tests.lab.disasters.documented import documented_drill
 from tests.lab.drilled import event_times, recovered_run
 from tests.lab.firing import ASK
 from tests.lab.machines import lost, on
@@ -26,7 +25,7 @@ RELOAD = "SELECT pg_reload_conf()"
 
 
 def test_a_replica_that_was_away_catches_up_from_the_archive_and_its_slot_works_again(site: LabSite, tmp_path: Path):
-    run = recovered_run(site, tmp_path, *documented_drill("A replica was away for long, or fell behind"))
+    run = recovered_run(site, tmp_path, "replica-away")
     assert event_times(run, "fetches WAL from the archive") and event_times(run, "drops the invalidated slot")
     assert not event_times(run, "copies the database anew")
     assert not [finding for finding in run["findings"] if finding["verdict"] == "fail"]

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab.disasters.documented import documented_drill
 from tests.lab.drilled import event_times, recovered_run
 from tests.lab.machines import lost
 from tests.lab.sites import LabSite
@@ -16,7 +15,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 
 
 def test_a_primary_that_is_lost_far_ahead_of_its_replicas_is_replaced(guestbook: LabSite, tmp_path: Path) -> None:
-    run = recovered_run(guestbook, tmp_path, *documented_drill("The primary is lost during a bulk write"))
+    run = recovered_run(guestbook, tmp_path, "primary-lost-bulk")
     (loss,) = (injection for injection in run["injections"] if injection["fault"] == "lose")
     assert guestbook.primary("patroni") != loss["server"]
     assert not [finding for finding in run["findings"] if finding["verdict"] == "fail"]
