@@ -121,7 +121,8 @@ class Machine:
     def _generation(self, step: Mapping[str, Any]) -> None:
         index = json.loads(self.indexes[f"/etc/colonnade/apps/{step['app']}.json"])
         settings = name_from(map(self._hash, paths_of(step["app"], index)))
-        self.apps[step["app"]] = {"settings": settings, "is_whole": True}
+        copies = {name: process["count"] for name, process in index["processes"].items()}
+        self.apps[step["app"]] = {"settings": settings, "is_whole": True, "copies": copies}
 
     def _stop_app(self, step: Mapping[str, Any]) -> None:
         if step["forget"]:

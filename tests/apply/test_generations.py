@@ -46,6 +46,28 @@ def test_changed_settings_stop_nothing_and_give_their_own_app_a_generation(world
     assert not plan.fresh and not [change for change in plan.changes if change.component == "app" and change.stops]
 
 
+@pytest.mark.parametrize(
+    "kind", [{}, {"asgi": None, "wsgi": "app:app", "database": replace(WEB.database, pool="session")}]
+)
+def test_fewer_copies_of_a_process_and_nothing_else_leave_the_workers_alone(world, kind):
+    mail, queue = Process("mail", "x", count=3), Process("queue", "y")
+    web = replace(WEB, processes=(mail, queue), **kind)
+    carry_out(plan_for(world, web, NOTES), world)
+
+    def actions(**changes):
+        plan = plan_for(world, replace(web, **changes), NOTES)
+        return {(change.action, change.target) for change in plan.changes if change.component == GENERATION}
+
+    stopped = {"processes": (queue,), "stopped": (replace(mail, count=0),)}
+    assert actions(**stopped) == actions(processes=(replace(mail, count=1), queue)) == {("stop", "web.mail")}
+    for changes in (
+        {**stopped, "env": (("A", "1"),)},
+        {"processes": (replace(mail, count=1, command="z"), queue)},
+        {"processes": (replace(mail, count=1), replace(queue, count=2))},
+    ):
+        assert actions(**changes) == {("restart", "web")}
+
+
 def test_the_generation_is_planned_until_it_has_taken_over(world):
     apps = (replace(WEB, env=(("A", "1"),)), NOTES)
     plan = plan_for(world, *apps)

@@ -111,7 +111,7 @@ def test_a_role_that_moves_away_takes_its_units_along_and_its_files_after_them()
 
 def test_a_removed_app_ends_its_background_work_before_it_loses_a_service_and_its_workers_afterwards() -> None:
     (world, _), site = applied("pair"), example("pair")
-    world["a"].apps["notes"] = {"settings": "any", "is_whole": True}
+    world["a"].apps["notes"] = {"settings": "any", "is_whole": True, "copies": {}}
     plan = make_plan(design_of(replace(site, apps=site.apps[:1])), read(world))
     changes = [change for change in in_order(plan) if change.server == "a"]
     first, last = (index for index, change in enumerate(changes) if change.step["op"] == "stop-app")

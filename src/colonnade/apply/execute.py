@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mappin
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 from itertools import chain, groupby
+from typing import cast
 
 from colonnade.apply.drain.execute import drain_servers, undrain_servers, without_operator_drains
 from colonnade.apply.drain.out_of_service import LEASE_SECONDS, POLL_SECONDS, RECOVERY_SECONDS, OutOfService
@@ -18,7 +19,7 @@ from colonnade.errors import UserError
 from colonnade.model.design import Design
 from colonnade.model.drain import Drain
 from colonnade.model.layout import Layout
-from colonnade.model.plan import GENERATION, Change, Plan
+from colonnade.model.plan import GENERATION, Change, NewGeneration, Plan
 from colonnade.model.probe import Reading
 from colonnade.model.progress import Progress
 from colonnade.model.resources import Unit
@@ -31,8 +32,8 @@ from colonnade.remote.waiting import Wait, progress_of
 RELOAD_LEASE_SECONDS = 30.0
 
 Changes = Mapping[str, tuple[Change, ...]]
-RollOut = Callable[[Layout, str, list[str]], Awaitable[None]]
-"""Gives an app a generation with the applied settings, on these servers in this order. Raises UserError."""
+RollOut = Callable[[Layout, str, list[Change]], Awaitable[None]]
+"""Gives an app a generation with the applied settings, by these changes in this order. Raises UserError."""
 
 
 @dataclass(frozen=True)
@@ -59,9 +60,12 @@ class Execution:
     async def _generations(self, changes: Changes) -> None:
         """Rolls out one app after the other. New servers come last: they have no generation to go back to."""
         ranked = sorted(chain(*changes.values()), key=lambda change: change.first)
-        for app in dict.fromkeys(change.target for change in ranked):
+        by_app: dict[str, list[Change]] = {}
+        for change in ranked:
+            by_app.setdefault(cast("NewGeneration", change.step)["app"], []).append(change)
+        for app, of_app in by_app.items():
             try:
-                await self.roll_out(self.design.layout, app, [c.server for c in ranked if c.target == app])
+                await self.roll_out(self.design.layout, app, of_app)
             except UserError as error:
                 self.failures[error.where] = error
                 return

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import replace
 
 from colonnade.components.app.api import index_path
+from colonnade.design import design as design_of
 from colonnade.model.actual import Actual
 from colonnade.model.app import App
 from colonnade.model.design import Design, ServerDesign
@@ -24,6 +26,8 @@ def new_generations(design: Design, actual: Mapping[str, Actual], copies: Iterab
     After a change of the runtime, the new settings wait for the next deploy.
     """
     copied = {(c.server, c.step["app"]): c.step["source"] for c in copies if c.step["op"] == "ship" and _is_code(c)}
+    surplus = _surplus_processes(design, actual)
+    before = _with_live_copies(design, surplus) if surplus else None
     for app in design.layout.site.apps:
         step = NewGeneration(op="generation", app=app.name)
         for name in (server.name for server in design.layout.with_role(Role.APP) if server.name in actual):
@@ -32,10 +36,41 @@ def new_generations(design: Design, actual: Mapping[str, Actual], copies: Iterab
                 continue
             if (name, app.name) in copied:
                 yield Change(name, GENERATION, "start", app.name, step=step)
-            elif live != {"settings": settings_name(design.servers[name], app), "is_whole": True}:
+            elif (
+                before and live and app.name in surplus and live["settings"] == settings_name(before.servers[name], app)
+            ):
+                target = " ".join(f"{app.spec_name}.{process}" for process in surplus[app.name])
+                yield Change(name, GENERATION, "stop", target, "none, the workers go on", step=step)
+            elif not (live and live["is_whole"] and live["settings"] == settings_name(design.servers[name], app)):
                 has_disk = name in app.servers
                 effect = f"{app.name} is down until it has restarted" if has_disk else EFFECT
                 yield Change(name, GENERATION, "restart", app.name, effect, stops=has_disk, step=step)
+
+
+def _surplus_processes(design: Design, actual: Mapping[str, Actual]) -> dict[str, dict[str, int]]:
+    """Returns, by app, the live count of each process of which the spec wants fewer copies."""
+    surplus: dict[str, dict[str, int]] = {}
+    for app in design.layout.site.apps:
+        live = [server.apps[app.name]["copies"] for server in actual.values() if app.name in server.apps]
+        for process in (*app.processes, *app.stopped):
+            if (count := max((copies.get(process.name, 0) for copies in live), default=0)) > process.count:
+                surplus.setdefault(app.name, {})[process.name] = count
+    return surplus
+
+
+def _with_live_copies(design: Design, surplus: Mapping[str, Mapping[str, int]]) -> Design:
+    """Returns the design with the live counts. If its settings are the live settings, nothing else has changed.
+
+    To compare files would not do: the threads of a worker follow from the connections that the processes leave.
+    """
+
+    def as_live(app: App) -> App:
+        counts, declared = surplus.get(app.name, {}), sorted((*app.processes, *app.stopped), key=lambda p: p.name)
+        processes = (replace(process, count=counts.get(process.name, process.count)) for process in declared)
+        return replace(app, processes=tuple(process for process in processes if process.count))
+
+    layout = design.layout
+    return design_of(replace(layout.site, apps=tuple(map(as_live, layout.site.apps))), layout.vault, layout.facts)
 
 
 def _is_code(copy: Change) -> bool:

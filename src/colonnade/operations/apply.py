@@ -10,7 +10,7 @@ from time import perf_counter
 from colonnade.apply.decommission.execute import Decommission
 from colonnade.apply.execute import Execution
 from colonnade.model.layout import Layout
-from colonnade.model.plan import Plan
+from colonnade.model.plan import Change, Plan
 from colonnade.model.progress import Progress
 from colonnade.model.revision import PATH as REVISION
 from colonnade.model.spec_history import changes_to, only_finished
@@ -224,13 +224,15 @@ async def _roll_out(
     left_out: Collection[str],
     layout: Layout,
     name: str,
-    on: list[str],
+    changes: list[Change],
 ) -> None:
-    """Rolls out the app's settings on the servers `on`, unless the app is in `left_out`, and reports the step."""
+    """Rolls out the app's settings on the changes' servers, unless the app is in `left_out`, and reports the step."""
+    on = [change.server for change in changes]
     if name not in left_out:
         app = next(app for app in layout.site.apps if app.name == name)
         releases = Releases(AppServers(layout, fleet, app), session.visitor_cas, progress.note)
-        await apply_settings(releases, [layout.site.by_name[server] for server in on])
+        only_stopping = [change.server for change in changes if change.action == "stop"]
+        await apply_settings(releases, [layout.site.by_name[server] for server in on], only_stopping)
     for server in on:
         progress.step(
             server, f"{name} gets its settings with the deploy" if name in left_out else f"generation of {name}"

@@ -97,8 +97,10 @@ def apply(site):
             world.run(copy.server, set_links, app, {"current": copy.step["release"]})
 
     def is_planned(state):
-        name, designed = state.server.name, {"settings": state.applied["name"], "is_whole": True}
-        return name in {copy.server for copy in copies} or world.run(name, app_survey.live_apps)[app] != designed
+        if state.server.name in {copy.server for copy in copies}:
+            return True
+        live = world.run(state.server.name, app_survey.live_apps)[app]
+        return (live["settings"], live["is_whole"]) != (state.applied["name"], True)
 
     if servers := [state.server for state in states if is_planned(state)]:
         asyncio.run(apply_settings(site.release, servers))

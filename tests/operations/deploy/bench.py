@@ -54,10 +54,10 @@ class Bench:
                 if path.parent.exists():
                     path.write_text(re.sub(r'"/etc/colonnade/tls/.*"', "", file.content))
 
-    def apply(self, **changes: Any) -> None:
+    def apply(self, only_stopping: tuple[str, ...] = (), **changes: Any) -> None:
         self.app = replace(self.app, **changes)
         self.write_settings()
-        asyncio.run(apply_settings(self.release, self.release.servers.apps))
+        asyncio.run(apply_settings(self.release, self.release.servers.apps, only_stopping))
 
     def restart(self) -> None:
         asyncio.run(restart_app(self.release, self.release.servers.apps))

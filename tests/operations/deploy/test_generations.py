@@ -68,6 +68,34 @@ def test_settings_that_fail_replace_nothing_and_a_deploy_leaves_them_out(bench, 
     assert colors(bench) == {"red"}
 
 
+def test_a_process_stops_while_the_health_page_fails_and_all_else_goes_on(bench, live):
+    mail = replace(QUEUE, name="mail", count=2)
+    bench.apply(processes=(mail, QUEUE))
+    before, machine = units(bench), bench.world.machines["app1"]
+    for server in SERVERS:
+        (bench.world.machines[server].root / "current/app/sick").touch()
+    bench.app = replace(bench.app, start=1)
+    with pytest.raises(UserError, match="is not healthy with its old settings"):
+        bench.apply(processes=(QUEUE,))
+    assert units(bench) == before
+    starts = len(machine.starts)
+    for processes, gone in (((replace(mail, count=1), QUEUE), "mail@2"), ((QUEUE,), "mail")):
+        bench.apply(SERVERS, processes=processes)
+        assert units(bench) == [unit for unit in before if gone not in unit] and is_whole(bench)
+    assert len(machine.starts) == starts and len(list((machine.root / "settings").glob("*/web.json"))) == 2
+
+
+def test_an_interrupted_stop_of_a_process_is_finished_or_undone_by_the_next_apply(bench, live):
+    for steps in count(1):
+        is_killed = bench.killed_after(steps, partial(bench.apply, SERVERS, processes=()))
+        bench.apply(SERVERS, processes=())
+        assert len(units(bench)) == len(units(bench, server="app2")) == 2 and is_whole(bench), steps
+        bench.apply(processes=(replace(QUEUE, settle=0),))
+        assert len(units(bench)) == 3 and bench.world.serving(live) and is_whole(bench), steps
+        if not is_killed:
+            break
+
+
 def test_a_release_and_its_migration_can_take_the_applied_settings_along(bench, live):
     bench.app = replace(bench.app, env=(("COLOR", "blue"),), migrate="true")
     bench.write(main="2")

@@ -76,6 +76,8 @@ class LiveApp(TypedDict):
     settings: str
     is_whole: bool
     """One generation serves, none of its units was stopped by hand, and no `apply` has left the app unfinished."""
+    copies: dict[str, int]
+    """The count of each process in the live settings."""
 
 
 @one_at_a_time()
@@ -132,7 +134,12 @@ def live_apps() -> dict[str, LiveApp]:
     """Reads each app that has had a generation here."""
     names = os.listdir(release_state.ROOT) if os.path.isdir(release_state.ROOT) else ()
     apps = (name for name in sorted(names) if os.path.isdir(folder_of(name, "")))
-    return {app: {"settings": live_name(app), "is_whole": _is_whole(app)} for app in apps}
+    return {app: {"settings": live_name(app), "is_whole": _is_whole(app), "copies": _copies(app)} for app in apps}
+
+
+def _copies(app: str) -> dict[str, int]:
+    index = loaded(f"{folder_of(app, 'current')}/{app}.json") or {"processes": {}}
+    return {name: process["count"] for name, process in index["processes"].items()}
 
 
 def _is_whole(app: str) -> bool:

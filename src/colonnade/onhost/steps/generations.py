@@ -15,7 +15,7 @@ from contextlib import suppress
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.files import remove, write_atomically
 from colonnade.onhost.lib.generation_phases import Event, Phase, next_phase
-from colonnade.onhost.lib.unit_names import slot_of
+from colonnade.onhost.lib.unit_names import first_name, slot_of
 from colonnade.onhost.steps import background, workers
 from colonnade.onhost.steps.app_settings import (
     applied_name,
@@ -85,6 +85,26 @@ def start_process(app: str, process: str, command: str) -> None:
     units = background.write_processes(app, beside, only=process)
     reload_systemd()
     start(units, wait=False)
+
+
+@one_at_a_time()
+def stop_surplus_processes(app: str, settings: str) -> None:
+    """Gives the generation that serves these settings, which have fewer copies of processes. Nothing starts.
+
+    The link to the live settings changes last, so the next apply repeats an interrupted step.
+    """
+    serving = _serving(app)
+    generation = serving._replace(settings=choose_settings(app, serving.release, settings))
+    wanted = background.expected_processes(app, generation.settings)
+    background.end_processes(app, [unit for unit in background.processes_of(app) if first_name(unit) not in wanted])
+    for unit in background.processes_of(app):
+        background.write_process(app, generation, unit)
+    for name in workers.workers_in(app, generation.slot):
+        workers.link_worker(app, generation, name)
+    reload_systemd()
+    background.write_jobs(app, generation)
+    link(folder_of(app, "current"), generation.settings)
+    forget_changes(app, ["apply"])
 
 
 @one_at_a_time()

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 
 from colonnade.errors import Exit, UserError
 from colonnade.model.app import App
 from colonnade.model.site import Server, runs_on
 from colonnade.onhost.lib.live_record import RELEASE, SETTINGS, behind, live_value, settings_digest
+from colonnade.onhost.steps.generations import stop_surplus_processes
 from colonnade.onhost.steps.in_use import prune_settings
 from colonnade.onhost.steps.unfinished import mark_finished, mark_unfinished
 from colonnade.operations.deploy.access.connect import Deployer, open_apps
@@ -21,6 +22,7 @@ from colonnade.operations.deploy.servers.rolling_update import RollbackFailed, R
 from colonnade.operations.deploy.servers.rollout import Checks, Goal
 from colonnade.operations.deploy.visitors.visitor_errors import read_visitors, report_errors
 from colonnade.operations.opening.run_record import recorded_run
+from colonnade.remote.waiting import wait_for_all
 from colonnade.spec.checks.problems import nearest
 
 
@@ -66,8 +68,11 @@ async def restart_app(releases: Releases, servers: Iterable[Server], process: st
     return states
 
 
-async def apply_settings(releases: Releases, servers: Iterable[Server]) -> None:
-    """Gives these servers the settings that `apply` has written. A server that is behind gets the live release."""
+async def apply_settings(releases: Releases, servers: Iterable[Server], only_stopping: Collection[str] = ()) -> None:
+    """Gives these servers the settings that `apply` has written. A server that is behind gets the live release.
+
+    On the servers `only_stopping`, the new settings only have fewer copies of processes.
+    """
     chosen = {state.server for state in await _with_release(releases, servers)}
     before = await releases.servers.survey()
     states = [state for state in before.in_order if state.server in chosen]
@@ -77,13 +82,26 @@ async def apply_settings(releases: Releases, servers: Iterable[Server]) -> None:
         # Beforehand, so that no interruption leaves new settings that a returning server cannot learn of.
         await record_settings(releases.servers, before, settings_digest(applied["fingerprints"]), current)
     try:
-        await _roll_out_settings(releases, states, _with_applied_settings(before))
+        target = _with_applied_settings(before)
+        kept = [state for state in states if state.server.name in only_stopping and _keeps_workers(state, target)]
+        await wait_for_all(
+            releases.servers.on(state.server, stop_surplus_processes, target[state.server.name].settings)
+            for state in kept
+        )
+        if replaced := [state for state in states if state not in kept]:
+            await _roll_out_settings(releases, replaced, target)
     except UserError:
         with suppress(UserError):
             await record_settings_of(releases.servers, current[0])
         raise
     await share_live_line(releases.servers, await record_settings_of(releases.servers, states[0].server))
     await releases.servers.run_on((state.server for state in states), prune_settings)
+
+
+def _keeps_workers(state: ServerAppState, target: Mapping[str, Generation]) -> bool:
+    """Returns whether one generation serves, with the target's release. Its health does not matter."""
+    serving = [slot.generation.release for slot in state.slots if slot.serves]
+    return not state.is_held and serving == [state.current] == [target[state.server.name].release]
 
 
 def _with_applied_settings(app_state: AppState) -> dict[str, Generation]:
