@@ -151,4 +151,5 @@ def test_the_command_itself(tmp_path: Path) -> None:
     (tmp_path / "site.toml").touch()
     words = (sys.executable, "-c", "from colonnade.cli.main import main; main()", "-f", "site.toml", "check")
     done = subprocess.run(words, cwd=tmp_path, capture_output=True, text=True, check=False)
-    assert (done.returncode, done.stderr.splitlines()[0]) == (1, "error: site.toml: the file is empty")
+    lines = [line for line in done.stderr.splitlines() if not line.startswith("check: working")]
+    assert (done.returncode, lines[0]) == (1, "error: site.toml: the file is empty")

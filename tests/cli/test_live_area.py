@@ -8,6 +8,10 @@ import re
 import subprocess
 import sys
 from contextlib import suppress
+from itertools import pairwise
+
+from colonnade.cli.output.at_work import Silence
+from colonnade.model.progress import WaitLine, WaitState
 
 COMMAND = """
 from threading import Event
@@ -35,14 +39,24 @@ with waiting.waiting_for(report, "a", "the migration") as wait:
 print("web: second result")
 """
 SILENT_COMMAND = """
-from colonnade.cli.output import live_area
+import sys, termios, time
+from colonnade.cli.output import at_work, live_area
+from colonnade.remote import waiting
 
-live_area.QUIET_SECONDS = 0
-with live_area.shown_at_work("init"):
-    for timer in live_area._at_work:
-        timer.join()
-    print("result")
+at_work.QUIET, waiting.TICK = 0, 0.001
+looks, looked = [], at_work._is_asking
+at_work._is_asking = lambda: looks.append(None) or looked()
+if "pager" in sys.argv:
+    modes = termios.tcgetattr(2)
+    modes[3] &= ~termios.ECHO
+    termios.tcsetattr(2, termios.TCSANOW, modes)
+with waiting.pending("b", "accept the login"), waiting.pending("a", "accept the login"), waiting.pending("c"):
+    with at_work.shown_at_work("status"):
+        while len(looks) < 20:
+            time.sleep(0.001)
+        print("result")
 """
+WAITS = r"status: waiting for a, b to accept the login, \d+ s"
 
 
 def in_terminal(stdout: int | None = None, program: str = COMMAND) -> tuple[str, bytes]:
@@ -91,6 +105,41 @@ def test_a_pipe_gets_the_results_while_the_terminal_shows_a_wait():
     assert left_on_screen(received) == ["sent: a 977 kB", "[a] remark"]
 
 
-def test_a_silent_command_shows_that_it_works_but_not_over_a_pager() -> None:
-    assert "init: working, " in in_terminal(program=SILENT_COMMAND)[0]
-    assert in_terminal(subprocess.PIPE, SILENT_COMMAND) == ("", b"result\n")
+def test_a_silent_command_says_what_it_waits_for_and_leaves_nothing_in_a_terminal() -> None:
+    received, _ = in_terminal(program=SILENT_COMMAND)
+    assert re.search(WAITS, received) and left_on_screen(received) == ["result"]
+
+
+def test_a_log_gets_one_plain_line_and_the_data_stays_as_it_is() -> None:
+    done = subprocess.run([sys.executable, "-c", SILENT_COMMAND], capture_output=True, text=True, check=True)
+    assert re.fullmatch(f"{WAITS}\n", done.stderr) and done.stdout == "result\n"
+
+
+def test_beside_a_pipe_the_terminal_gets_a_plain_line_unless_a_pager_has_it() -> None:
+    received, piped = in_terminal(subprocess.PIPE, SILENT_COMMAND)
+    assert re.fullmatch(f"{WAITS}\r\n", received) and piped == b"result\n"
+    assert in_terminal(subprocess.PIPE, SILENT_COMMAND.replace('"pager" in sys.argv', "True")) == ("", b"result\n")
+
+
+def spoken(silence: Silence, start: int, end: int) -> dict[float, str]:
+    """Returns the lines that are due between these seconds, by their time."""
+    times = (half / 2 for half in range(2 * start, 2 * end))
+    return {now: line for now in times if (line := silence.due_line("fallback", now))}
+
+
+def test_a_long_silence_is_broken_within_two_seconds_and_floods_no_log() -> None:
+    times = list(spoken(silence := Silence(0), 0, 3600))
+    assert times[:3] == [1.5, 11.5, 21.5] and len(times) < 70
+    assert max(later - earlier for earlier, later in pairwise(times)) == 60
+    silence.note("a runs the release", 3600)
+    assert spoken(silence, 3600, 3605) == {3601.5: "fallback"}
+
+
+def test_a_steps_own_wait_goes_first_and_is_repeated_with_its_present_numbers() -> None:
+    silence, state = Silence(0), WaitState("waiting for the import, 1 MB so far")
+    assert silence.is_overdue(1.25) and not silence.due_line("fallback", 1.25)
+    silence.note(WaitLine(state, "web: "), 1.25)
+    state.text = "waiting for the import, 90 MB so far"
+    assert not silence.is_overdue(5) and spoken(silence, 2, 15) == {11.5: "web: waiting for the import, 90 MB so far"}
+    state.text = ""
+    assert spoken(silence, 15, 20) == {16.5: "fallback"}

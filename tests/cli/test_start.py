@@ -45,7 +45,8 @@ def test_ctrl_c_while_a_verb_works_says_how_to_go_on(tmp_path: Path) -> None:
     with process, spec.open("w"):
         interrupt(process)
         out, err = process.communicate(timeout=60)
-    assert (process.returncode, out, err) == (130, "", "interrupted: run the same command again to finish\n")
+    lines = [line for line in err.splitlines() if not line.startswith("check: working")]
+    assert (process.returncode, out, lines) == (130, "", ["interrupted: run the same command again to finish"])
 
 
 def test_a_verb_that_ends_by_itself_gets_no_word_more(

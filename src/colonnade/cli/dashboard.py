@@ -17,7 +17,7 @@ import uvicorn
 from colonnade.cli.common.given_options import completion
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.session import Session, log, open_session
-from colonnade.cli.output.live_area import end_at_work
+from colonnade.cli.output.at_work import end_at_work
 from colonnade.components import discover
 from colonnade.components.pgbackrest.api import one_server_warning
 from colonnade.model.outline import make_outline

@@ -11,7 +11,7 @@ import typer
 from colonnade.cli.common.app_option import AppOption, selected_app
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption
 from colonnade.cli.common.session import log, open_session
-from colonnade.cli.output.live_area import end_at_work
+from colonnade.cli.output.at_work import end_at_work
 from colonnade.operations.sql_access.reader import find_reader, tested_settings
 from colonnade.operations.sql_access.tunnel import run_tunnel
 

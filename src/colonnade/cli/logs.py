@@ -22,7 +22,7 @@ from colonnade.cli.common.given_options import completion
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.cli.common.typed_time import parse_moment
-from colonnade.cli.output.live_area import end_at_work
+from colonnade.cli.output.at_work import end_at_work
 from colonnade.cli.output.logs import Writer, writer
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role, Site

@@ -12,7 +12,7 @@ import re
 import sys
 import warnings
 from collections.abc import Callable
-from contextlib import nullcontext, suppress
+from contextlib import suppress
 from functools import cache, partial
 from importlib import import_module
 from pathlib import Path
@@ -168,10 +168,10 @@ def main() -> None:
     if connects(sys.argv[1:]):
         _guard_site()
     # Here, not above: as in _connect_warnings.
-    from colonnade.cli.output.live_area import shown_at_work
+    from colonnade.cli.output.at_work import shown_at_work
 
     command, may = find_command(sys.argv[1:])
-    with nullcontext() if May.PROMPT in may else shown_at_work(command):
+    with shown_at_work(command, may_prompt=May.PROMPT in may):
         code = _run_with_event(name)
     _exit(code)
 

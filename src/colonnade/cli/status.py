@@ -12,8 +12,8 @@ from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session, print_json
 from colonnade.cli.output.app_status import app_text, apps_document, worst_verdict
+from colonnade.cli.output.at_work import end_at_work
 from colonnade.cli.output.detached import as_documents, status_text
-from colonnade.cli.output.live_area import end_at_work
 from colonnade.cli.output.programs import program_documents, programs_text
 from colonnade.cli.output.status import as_text
 from colonnade.cli.output.status_report import report_document, report_lines

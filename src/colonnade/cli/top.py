@@ -18,7 +18,7 @@ from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import open_session, print_json
 from colonnade.cli.common.typed_time import parse_time
-from colonnade.cli.output.live_area import end_at_work
+from colonnade.cli.output.at_work import end_at_work
 from colonnade.cli.output.top import as_document, as_lines, fitted
 from colonnade.errors import Exit, UserError
 from colonnade.model.layout import Layout

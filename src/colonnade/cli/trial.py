@@ -18,6 +18,7 @@ from colonnade.cli.common.app_option import AppOption
 from colonnade.cli.common.given_options import with_given_options
 from colonnade.cli.common.options import DEFAULT_FILE, FileOption, OutputOption, YesOption
 from colonnade.cli.common.session import log, print_json, terminal
+from colonnade.cli.output.at_work import end_at_work
 from colonnade.cli.output.trial import as_document, fact_text, set_up_progress, summary
 from colonnade.cli.trial_offers import advice_of_check, decide, require_known_keys
 from colonnade.errors import Exit, UserError
@@ -103,6 +104,8 @@ def _print(text: str) -> None:
 
 async def _until_stopped(trial: Trial, *, stays: bool) -> None:
     """Runs the trial until it ends, or until SIGINT, SIGTERM or SIGHUP cancels it."""
+    if stays:
+        end_at_work()
     running = asyncio.ensure_future(trial.run(stays=stays))
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         asyncio.get_running_loop().add_signal_handler(number, running.cancel)

@@ -26,7 +26,7 @@ class May(Flag):
     PASS_OPTIONS = auto()
     """It runs another program, for which a `-y` would be meant."""
     PROMPT = auto()
-    """It or sudo may ask on the terminal, so only its own waits draw there."""
+    """It or sudo may ask on the terminal, so only its own waits redraw a line there."""
 
 
 LOCAL = May(0)

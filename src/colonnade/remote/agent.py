@@ -11,7 +11,7 @@ import json
 import re
 import zlib
 from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Mapping
-from contextlib import asynccontextmanager
+from contextlib import AbstractContextManager, asynccontextmanager
 from functools import cache
 from pathlib import Path
 from typing import Any, ParamSpec, TypeVar
@@ -22,6 +22,7 @@ from colonnade.remote.channels import Process
 from colonnade.remote.connection import AgentProcess, KeyRemote, Remote
 from colonnade.remote.greeting import NOT_RUN
 from colonnade.remote.login import LoginRefused, unreachable
+from colonnade.remote.waiting import pending
 from colonnade.version import VERSION
 
 P = ParamSpec("P")
@@ -87,13 +88,14 @@ async def ask_granted(remote: Remote, request: Mapping[str, Any]) -> Any:
 
 async def exchange(remote: Remote, name: str, request: Mapping[str, Any], modules: Iterable[str] = ()) -> bytes:
     """Sends one line to the process that stays, with the modules that it lacks, and returns the line of its answer."""
-    async with remote.borrow_agent(COMMAND) as agent_process:
-        lacking = [module for module in modules if module not in agent_process.known]
-        line = _line(request, lacking, more=True, compress=True)
-        agent_process.write((b"" if agent_process.known else opening(remote)) + line)
-        agent_process.known.update(lacking)
-        if not (answer := await agent_process.line()):
-            raise await early_end_error(remote, name, agent_process.process)
+    with _pending_step(remote, name):
+        async with remote.borrow_agent(COMMAND) as agent_process:
+            lacking = [module for module in modules if module not in agent_process.known]
+            line = _line(request, lacking, more=True, compress=True)
+            agent_process.write((b"" if agent_process.known else opening(remote)) + line)
+            agent_process.known.update(lacking)
+            if not (answer := await agent_process.line()):
+                raise await early_end_error(remote, name, agent_process.process)
     return answer
 
 
@@ -101,9 +103,10 @@ async def follow(
     remote: Remote, on_answer: Callable[[R], None], step: Callable[P, Iterator[R]], /, *args: P.args, **kwargs: P.kwargs
 ) -> None:
     """Runs a step that is a generator, and calls `on_answer` with each value as it comes."""
-    status, error = await remote.stream(
-        COMMAND, payload(step, *args, **kwargs), lambda line: on_answer(parse_answer(remote, line))
-    )
+    with _pending_step(remote, step.__name__):
+        status, error = await remote.stream(
+            COMMAND, payload(step, *args, **kwargs), lambda line: on_answer(parse_answer(remote, line))
+        )
     if status != 0:
         raise agent_error(remote, step.__name__, error)
 
@@ -120,7 +123,8 @@ async def send(
     """Runs a step with a file on its standard input. `sent` gets the size of each piece."""
     request = _request(remote, step, args, kwargs)
     head = opening(remote) + _line(request, _modules(remote, step), more=False, compress=True)
-    status, output, error = await remote.feed(COMMAND, head, source, sent)
+    with _pending_step(remote, step.__name__):
+        status, output, error = await remote.feed(COMMAND, head, source, sent)
     if status != 0:
         raise agent_error(remote, step.__name__, error)
     result: R = _result(remote, output)
@@ -135,6 +139,10 @@ async def open_agent(
     async with remote.open_process(COMMAND) as agent_process:
         agent_process.write(payload(step, *args, **kwargs))
         yield agent_process
+
+
+def _pending_step(remote: Remote, name: str) -> AbstractContextManager[None]:
+    return pending(remote.server.name, f"answer ({name.replace('_', ' ')})")
 
 
 def payload(step: Callable[P, object], /, *args: P.args, **kwargs: P.kwargs) -> bytes:

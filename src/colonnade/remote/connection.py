@@ -17,6 +17,7 @@ from colonnade.remote.channels import Channels, Process
 from colonnade.remote.greeting import Greeting
 from colonnade.remote.login import log_in, unreachable
 from colonnade.remote.ssh_library import asyncssh
+from colonnade.remote.waiting import pending
 
 PIECE = 256 << 10
 # A hardened image has 027 or 077, with which daemons could not read what a command creates.
@@ -103,8 +104,9 @@ class Remote:
     @asynccontextmanager
     async def _running(self, words: str) -> AsyncIterator[Process]:
         """Starts a command as root, and closes it when the block ends."""
-        async with await self.start(self.command(words)) as process:
-            yield process
+        with pending(self.server.name):
+            async with await self.start(self.command(words)) as process:
+                yield process
 
     def command(self, words: str) -> str:
         """Returns the command line that runs the words as root's shell would.
@@ -130,10 +132,11 @@ class Remote:
 
     async def run(self, words: str, stdin: bytes = b"") -> Result:
         """Runs a shell command as root, and returns its result. Unlike `require`, a failure raises no error."""
-        process = await self.start(self.shell(words))
-        offer_input(process, stdin)
-        process.stdin.write_eof()
-        done = await process.wait()
+        with pending(self.server.name):
+            process = await self.start(self.shell(words))
+            offer_input(process, stdin)
+            process.stdin.write_eof()
+            done = await process.wait()
         return Result(_status(done), _bytes(done.stdout), _bytes(done.stderr))
 
     async def stream(self, words: str, stdin: bytes, line: Callable[[bytes], None]) -> tuple[int, bytes]:
@@ -209,7 +212,7 @@ class Remote:
     @asynccontextmanager
     async def open_process(self, words: str) -> AsyncIterator[AgentProcess]:
         """Starts a command whose standard input stays open during the block."""
-        async with self._running(words) as process:
+        async with await self.start(self.command(words)) as process:
             yield AgentProcess(process)
 
     @asynccontextmanager
@@ -284,7 +287,8 @@ def _bytes(data: object) -> bytes:
 async def connect(server: Server, access: Access) -> AsyncIterator[Remote]:
     """Logs in; UserError with exit code 4 when that fails, saying why."""
     async with AsyncExitStack() as way:
-        connection = await log_in(server, access, way)
+        with pending(server.name, "accept the login"):
+            connection = await log_in(server, access, way)
         async with connection:
             sudo = access.user != "root"
             # A deploy key has an account of its own, whose forced command would print no mark.

@@ -33,6 +33,12 @@ Count = Callable[[int], None]
 
 # The command line sets it: any command logs in.
 on_slow_login: Report = silent
+# The command line sets it: whether the command has printed nothing for too long.
+is_overdue: Callable[[], bool] = bool
+# The server and the task of each request that has no answer yet, the oldest first.
+_pending: dict[object, tuple[str, str]] = {}
+# Servers that a line names.
+MOST_NAMED = 3
 
 
 class Pace:
@@ -46,7 +52,7 @@ class Pace:
         """Returns whether this line should be logged now, and remembers it if so."""
         elapsed, words = monotonic() - self._started, re.sub(r"\d[\d.,]*( ?(s|min|h|[kMGT]?B)\b)? ?", "", text)
         is_new = words != self._words or elapsed // REPEAT_EVERY > self._said_after // REPEAT_EVERY
-        if not is_new or elapsed - self._said_after < SAY_EVERY:
+        if not is_new or (elapsed - self._said_after < SAY_EVERY and not is_overdue()):
             return False
         self._said_after, self._words = elapsed, words
         return True
@@ -158,6 +164,26 @@ def counting_bytes(report: Report, where: str, what: str) -> Iterator[Count]:
             waiting.what = f"{what}, {format_size(total)} so far"
 
         yield count
+
+
+@contextmanager
+def pending(server: str, task: str = "answer") -> Iterator[None]:
+    """Notes that the block waits for the server, so that a command which is silent can say why."""
+    _pending[key := object()] = server, task
+    try:
+        yield
+    finally:
+        del _pending[key]
+
+
+def pending_requests() -> str:
+    """Returns a text like `waiting for a, b to accept the login` for the oldest request without an answer, or ""."""
+    if not (requests := list(_pending.values())):
+        return ""
+    task = requests[0][1]
+    servers = sorted({server for server, other in requests if other == task})
+    more = f" and {len(servers) - MOST_NAMED} more" if len(servers) > MOST_NAMED else ""
+    return f"waiting for {', '.join(servers[:MOST_NAMED])}{more} to {task}"
 
 
 def progress_of(readings: Readings) -> dict[str, str]:

@@ -78,7 +78,8 @@ def test_deploy_names_what_is_not_live_and_can_bring_it_along(shop):
 def test_a_rollback_first_names_the_variables_that_are_gone(shop):
     shop.edit(', SHADE = "dark"', "")
     shop.deploy("--apply", "--yes")
-    assert "variables that are gone: SHADE" in shop.run("rollback", "--app", "shop").stderr.splitlines()[0]
+    lines = shop.run("rollback", "--app", "shop").stderr.splitlines()
+    assert "variables that are gone: SHADE" in next(line for line in lines if not line.startswith("rollback: w"))
 
 
 def test_celery_and_rq_have_finished_their_tasks(shop):

@@ -47,7 +47,8 @@ def test_only_the_named_servers_run_a_process_or_job_and_they_get_no_requests(sh
     assert not on(shop.site, "w1", "systemctl list-units --all --plain --no-legend 'colonnade-shop@*'")
     timers = {name: on(shop.site, name, "find /etc/systemd/system -name '*-tick.timer'") for name in ("a", "w1", "w2")}
     assert [name for name, found in timers.items() if found] == ["w1"]
-    assert shop.run("run-once", "tick").stderr == "on w1\n"
+    lines = shop.run("run-once", "tick").stderr.splitlines()
+    assert [line for line in lines if not line.startswith("run-once: w")] == ["on w1"]
     printed = shop.run("status").stdout
     assert re.search(r"app +3 of 3 healthy, can lose 2", printed)
     assert re.search(r"shop.tasks +2 of 2 healthy, can lose 1", printed)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from colonnade.cli.common.session import log
-from colonnade.cli.output.live_area import end_at_work
+from colonnade.cli.output.at_work import end_at_work
 from colonnade.remote.connection import Remote
 from colonnade.remote.terminal import on_terminal, run_in_terminal
 

@@ -8,7 +8,7 @@ from time import monotonic
 
 from colonnade.cli.output import live_area
 from colonnade.model.plan import Plan
-from colonnade.model.progress import Progress, WaitLine
+from colonnade.model.progress import Progress, WaitLine, with_prefix
 from colonnade.model.step_words import part_name
 from colonnade.remote.waiting import Pace
 
@@ -37,7 +37,7 @@ class ApplyProgress:
         """Shows what a long step is doing. Without a terminal, each server gets a line now and then."""
         self._activities[server] = text
         if isinstance(text, WaitLine) or self._paces[server].is_due(text):
-            self._print(f"{server}: {text[:LONGEST]}")
+            self._print(with_prefix(f"{server}: ", text if isinstance(text, WaitLine) else text[:LONGEST]))
 
     def _begin(self, server: str, component: str) -> None:
         """Notes which part the server has begun, for its live line."""
@@ -52,7 +52,7 @@ class ApplyProgress:
     def _print(self, text: str) -> None:
         """Prints a line with the elapsed time, unless a terminal shows live lines."""
         if not self._is_live:
-            print(f"{monotonic() - self._started:6.1f} s  {text}", file=sys.stderr, flush=True)
+            live_area.print_progress(with_prefix(f"{monotonic() - self._started:6.1f} s  ", text))
 
     def _lines(self) -> list[str]:
         """Returns the live line of each server: its count of steps and what it is doing."""

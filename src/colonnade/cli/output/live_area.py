@@ -5,17 +5,14 @@ from __future__ import annotations
 import atexit
 import os
 import sys
-import termios
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
-from stat import S_ISFIFO
-from threading import RLock, Timer
-from time import monotonic
+from threading import RLock
 from typing import TYPE_CHECKING
 
 from colonnade.cli.output.terminal_text import visible_lines
-from colonnade.model.progress import WaitLine
+from colonnade.model.progress import Log, WaitLine, silent
 
 if TYPE_CHECKING:
     from rich.live import Live
@@ -23,11 +20,10 @@ if TYPE_CHECKING:
 
 Lines = Callable[[], Sequence[str]]
 """Returns the lines to draw at this moment."""
-QUIET_SECONDS = 1.0
-"""For which a command shows no sign of life. Its start takes up to a second before that."""
 
+on_line: Log = silent
+"""Gets each line of progress that is printed."""
 _blocks: dict[object, Lines] = {}
-_at_work: list[Timer] = []
 _live: Live | None = None
 _is_hidden = False
 # Waits report from threads of their own.
@@ -45,41 +41,22 @@ def print_progress(line: str) -> None:
         line.state.on_end = partial(remove, line.state)
         show(line.state, lambda: line.now().splitlines()[:1])
     else:
-        print(visible_lines(line), file=sys.stderr, flush=True)
+        on_line(line)
+        print_plain(line)
 
 
-@contextmanager
-def shown_at_work(command: str) -> Iterator[None]:
-    """Shows in a terminal that the command still works, whenever nothing else is drawn."""
-    started = monotonic()
-
-    def line() -> list[str]:
-        is_alone = not any(lines() for key, lines in list(_blocks.items()) if key is not timer)
-        return [f"{command}: working, {monotonic() - started:.0f} s"] if is_alone else []
-
-    def begin() -> None:
-        with _lock:
-            # Without an echo, a program such as a ProxyCommand asks for a password, or a shell has the terminal.
-            if timer in _at_work and termios.tcgetattr(sys.stderr)[3] & termios.ECHO:
-                show(timer, line)
-
-    timer = Timer(QUIET_SECONDS, begin)
-    timer.daemon = True
-    # A pager draws on the same terminal.
-    if is_available() and not S_ISFIFO(os.fstat(sys.stdout.fileno()).st_mode):
-        _at_work.append(timer)
-        timer.start()
-    try:
-        yield
-    finally:
-        end_at_work()
+def print_plain(line: str) -> None:
+    """Prints a line that stays. One write, so that the lines of two threads do not mix."""
+    sys.stderr.write(f"{visible_lines(line)}\n")
+    sys.stderr.flush()
 
 
-def end_at_work() -> None:
-    """Ends the line of `shown_at_work`: the command hands the terminal over, or from now on waits for what comes."""
-    with _lock:
-        while _at_work:
-            remove(_at_work.pop())
+def draws_other_than(key: object) -> bool:
+    return any(lines() for other, lines in list(_blocks.items()) if other is not key)
+
+
+def is_hidden() -> bool:
+    return _is_hidden
 
 
 def show(key: object, lines: Lines) -> None:

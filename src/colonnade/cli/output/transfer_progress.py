@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from contextlib import suppress
 
 from colonnade.cli.output import live_area
@@ -30,7 +29,7 @@ class TransferTable:
 
     def _print(self) -> None:
         with suppress(BrokenPipeError):
-            print(as_line(self._bytes), file=sys.stderr, flush=True)
+            live_area.print_progress(as_line(self._bytes))
 
     def __enter__(self) -> TransferProgress:
         return self.on_progress
