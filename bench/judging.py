@@ -30,7 +30,7 @@ def judged(spec: Path) -> Iterable[Row]:
     yield timed("check of 100,000 ledger entries", 2, ledger.check, entries, final)
     requests = history(*operations("http.get"), faults=range(0, 100, 10))
     yield timed("check of 100,000 requests", 2, lambda: http.check(requests, window=1.0))
-    chance = Random(1)  # noqa: S311 - the same transactions in every run
+    chance = Random(1)
     for name, transactions in (
         ("serializable", serializable(chance, 5000, 100)),
         ("snapshot", snapshot(chance, 5000, 100)),

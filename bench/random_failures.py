@@ -40,7 +40,7 @@ BEFORE = 2.0
 
 def random_failure(number: int) -> Drill:
     """In half of them the primary's server is lost. A second server fails only in part."""
-    random = Random(f"failover/{number}")  # noqa: S311  no secret follows from it
+    random = Random(f"failover/{number}")
     steps = [_step(random, random.choice((LOSSES, PARTIAL)), TargetRule.PRIMARY)]
     if random.random() < SECOND:
         steps.append(_step(random, PARTIAL[1:], TargetRule.STANDBY, random.uniform(0, WITHIN)))

@@ -46,6 +46,7 @@ from bench import (
     watching,
 )
 from bench.command import best, run
+from bench.commands import measure
 from bench.real_page import compare as real_page
 from bench.row import Row, at_most, skipped
 from colonnade.errors import UserError
@@ -134,7 +135,10 @@ def main() -> int:
     parser.add_argument("-f", "--file", type=Path, default=SPEC)
     parser.add_argument("--up", action="store_true", help="take the lab down first, and time how it comes up")
     parser.add_argument("--rate", type=int, default=lab_site.RATE, help="requests a second of deploy, bad and scale")
-    names = (*PARTS, *LOADED, *NAMED)
+    parser.add_argument("--only", action="append", default=[], metavar="ROW", help="of commands: a part, or 'logs*'")
+    parser.add_argument("--scale", type=int, choices=measure.SCALES, help="of commands: only the small or large input")
+    parser.add_argument("--work", type=Path, metavar="FOLDER", help="of commands: keep the inputs and the labs here")
+    names = (*PARTS, *LOADED, *NAMED, "commands")
     parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(names)}; all when none is named")
     args = parser.parse_args()
     if unknown := set(args.parts) - set(names):
@@ -144,6 +148,10 @@ def main() -> int:
     chosen += [part for name, part in PARTS.items() if not args.parts or name in args.parts]
     chosen += [under(part, args.rate) for name, part in LOADED.items() if not args.parts or name in args.parts]
     chosen += [part for name, part in NAMED.items() if name in args.parts]
+    if "commands" in args.parts:
+        if not (cases := measure.chosen_cases(args.only)):
+            parser.error(f"no row of commands is called {', '.join(args.only)}")
+        chosen.append(lambda _: measure.timed(cases, (args.scale,) if args.scale else measure.SCALES, args.work))
     if GROWTH.keys() & args.parts:
         return show(growth.on_own_lab(chosen))
     return show(row for part in chosen for row in part(spec))

@@ -13,7 +13,7 @@ Sender = Callable[[], Awaitable[None]]
 
 def random_moments(rate: float, seconds: float, seed: int) -> list[float]:
     """Returns the seconds at which independent visitors arrive, so many a second."""
-    random = Random(seed)  # noqa: S311
+    random = Random(seed)
     return sorted(random.uniform(0, seconds) for _ in range(round(rate * seconds)))
 
 
