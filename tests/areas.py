@@ -372,7 +372,7 @@ AREAS = {
         Cost(13, 7.3),
         _in("lab/disasters", "power_cuts restore"),
         "onhost/programs/patroni/replay operations/opening/unfinished_restore operations/restore/restore.py "
-        "operations/opening/closing_notes operations/restore/closing operations/caches onhost/steps/cached_keys",
+        "remote/marks operations/restore/closing operations/caches onhost/steps/cached_keys",
     ),
     "programs": Area(Cost(20, 7.2), "lab/programs", "components/databases onhost/programs/databases/apply_roles"),
     "promotion": Area(

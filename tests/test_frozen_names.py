@@ -26,7 +26,7 @@ from colonnade.onhost.steps import events, lock, release_state, takeover_record
 from colonnade.onhost.steps.candidates import LEASES
 from colonnade.onhost.steps.change_number import number_path
 from colonnade.onhost.steps.workers import worker_units
-from colonnade.operations.opening.closing_notes import note_path
+from colonnade.operations.opening.unfinished_restore import note_path
 from tests.sites import VAULT, design_of, file_of, with_every_alert
 
 # Why, and the names.

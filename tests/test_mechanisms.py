@@ -272,6 +272,20 @@ def test_no_script_prints_the_marks_of_unfinished_work():
     }
 
 
+OWN_MARKS = {
+    "components/deploy_keys/grant.py": "a deploy key's named script",
+    "observe/standby.py": "reads a takeover's stage for an error's hint",
+    "operations/recover/promote.py": "the mark is a drop-in that holds Patroni back, in one script with its reload",
+    "operations/recover/read.py": "one of the answers of a survey",
+}
+
+
+def test_no_command_of_the_shell_has_a_mark_of_unfinished_work():
+    """`remote/marks.py` writes and reads them."""
+    mark = r"(UNFINISHED_[A-Z]+|STALE_CACHE|note_path|app_restore_mark)"
+    assert files_with(rf"(rm -f|touch|cat|grep|-e|durable_write)\b.*{mark}", SOURCE.rglob("*.py")) <= set(OWN_MARKS)
+
+
 def test_one_module_uses_psycopg2():
     assert files_with(r"(import|from) psycopg2", SOURCE.glob("onhost/**/*.py")) == {"onhost/lib/postgres_client.py"}
 
@@ -321,3 +335,29 @@ OWN_DEADLINES = {
 def test_servers_wait_with_poll():
     compares = r"(?m)^ *((while|if|elif) .*[<>]=? deadline|while .*monotonic\(\) <)"
     assert onhost_files_with(compares) == set(OWN_DEADLINES)
+
+
+OWN_READINGS = {
+    "onhost/steps/visitor_results.py": "the one that says how a request has ended",
+    "onhost/steps/sum_paths.py": "`top` prints sums, and judges nothing",
+}
+
+
+def test_one_judge_reads_what_visitors_got():
+    sources = list(SOURCE.rglob("*.py"))
+    assert files_with(r'entry\["status"\]', sources) == set(OWN_READINGS)
+    results = r'visitor_results import [^\n]*\b(ANSWERED|ERROR|ABANDONED)\b|\["(counts|refusals)"\]'
+    counts = r"page_counts import (?!merged\n)"
+    assert {str(Path(name).parent) for name in files_with(f"{results}|{counts}", sources)} == {"observe/visitors"}
+
+
+def test_one_module_decodes_and_one_parses_what_users_write():
+    """A dump is decoded as a stream."""
+    sources = list(SOURCE.rglob("*.py"))
+    assert files_with(r'(?i)detect_encoding|BOM_|"utf-(8-sig|16|32)', sources) == {
+        "spec/user_text.py",
+        "operations/dumps/dump_files.py",
+    }
+    assert files_with(r"yaml\.(\w*load|parse|compose|scan)\w*\(", sources) - {"init/stacks/rails.py"} == {
+        "spec/user_trees.py"
+    }

@@ -12,7 +12,7 @@ from colonnade.model.probe import PlannedOutage, Reading, Status
 from colonnade.observe.app_outages import doubted_apps, judge_apps
 from colonnade.observe.connections import Connection, command_to_end, lock_holder
 from colonnade.observe.status import judge
-from colonnade.observe.visitors import WINDOW, judge_visitors
+from colonnade.observe.visitors.status_verdict import WINDOW, judge_visitors
 from colonnade.onhost.steps.visitor_results import MOST_LINES, count_results
 from colonnade.operations.status_report import StatusReport
 from tests.readings import all_well, spoiled

@@ -89,3 +89,10 @@ def test_unusual_values_that_work_are_accepted(tmp_path: Path) -> None:
     tables = '[base]\nntp = ["fd00::1", "ntp.example.com nts"]\n[firewall]\negress = ["65535/udp"]\n'
     (tmp_path / "colonnade.toml").write_bytes(f'{SPEC}{tables}[backups]\nendpoint = "10.0.0.9:9000"'.encode())
     assert load(tmp_path / "colonnade.toml").site.name == "shop"
+
+
+@pytest.mark.parametrize("data", [b"a\0bc", b"\0\0\0\1", b"a\0"])
+def test_a_zero_byte_is_not_guessed_to_be_utf_16(tmp_path: Path, data: bytes) -> None:
+    (tmp_path / "value").write_bytes(data)
+    with pytest.raises(UserError, match="a zero byte and no byte order mark"):
+        read_text(tmp_path / "value")

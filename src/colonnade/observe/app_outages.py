@@ -13,7 +13,7 @@ from colonnade.observe.connections import Connection, command_to_end, lock_holde
 from colonnade.observe.late_probes import may_have_primary
 from colonnade.observe.refusals import Refusal
 from colonnade.observe.status import DEGRADED, DOWN, SERVING, SiteStatus, all_readings, primaries
-from colonnade.observe.visitors import NEARLY_ALL, Tally, Visitors, front_page
+from colonnade.observe.visitors.status_verdict import NEARLY_ALL, Tally, Visitors, front_page
 from colonnade.onhost.lib.unit_names import is_worker
 
 # Seconds. Ordinary queries, and their waits for locks, are over sooner.

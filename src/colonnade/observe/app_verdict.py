@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from colonnade.model.app import App
 from colonnade.observe.programs import Programs
 from colonnade.observe.status import DEGRADED, DOWN, SERVING, UNKNOWN
-from colonnade.observe.visitors import NEARLY_ALL, Visitors
+from colonnade.observe.visitors.status_verdict import NEARLY_ALL, Visitors
 
 UNHEALTHY = ("failed", "restarting", "stopped", "paused")
 

@@ -12,7 +12,7 @@ from colonnade.model.probe import Status
 from colonnade.model.site import Site
 from colonnade.observe.external_check import check_address
 from colonnade.observe.routes import routed_addresses
-from colonnade.observe.visitors import front_page
+from colonnade.observe.visitors.status_verdict import front_page
 
 NEEDS_LOGIN = (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN)
 

@@ -10,12 +10,15 @@ from colonnade.model.progress import Log, server_lines
 from colonnade.model.recovery import STALE_CACHE
 from colonnade.model.site import Role, Site
 from colonnade.onhost.steps.cached_keys import delete_keys
+from colonnade.onhost.steps.unfinished import read_mark
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.marks import set_mark
 from colonnade.remote.waiting import Wait, waiting_for
 
 # Seconds in which Sentinel replaces a primary that has just been lost.
 FAILOVER = 30.0
+UNRECORDED = "the state of Valkey cannot be recorded"
 CLEARED = "Valkey keeps only queues and counters: sessions and cached values are deleted."
 EMPTIED = "The app's Valkey is emptied: its sessions and tasks would refer to other rows."
 
@@ -28,8 +31,8 @@ async def empty_cache(site: Site, fleet: Fleet, app: App) -> None:
 
 async def mark_stale(site: Site, fleet: Fleet, apps: Iterable[App]) -> None:
     """Notes on the database servers that these apps' Valkeys must be cleared."""
-    command = " ".join(["touch", *map(_mark, apps), "&& sync /etc/colonnade"])
-    await fleet.require(command, "the state of Valkey cannot be recorded", fleet.reached(site.with_role(Role.DB)))
+    for app in apps:
+        await set_mark(fleet, _mark(app), "", UNRECORDED, fleet.reached(site.with_role(Role.DB)))
 
 
 async def try_clear_stale(site: Site, fleet: Fleet) -> list[App]:
@@ -39,7 +42,7 @@ async def try_clear_stale(site: Site, fleet: Fleet) -> list[App]:
         if not await _is_marked(fleet, databases, app):
             continue
         if await _delete(site, fleet, app, keep_queues=True):
-            await fleet.require(f"rm -f {_mark(app)}", "the state of Valkey cannot be recorded", databases)
+            await set_mark(fleet, _mark(app), None, UNRECORDED, databases)
         else:
             stale.append(app)
     return stale
@@ -62,8 +65,9 @@ async def _delete(site: Site, fleet: Fleet, app: App, *, keep_queues: bool) -> b
 
 
 async def _is_marked(fleet: Fleet, databases: list[str], app: App) -> bool:
-    results, _ = await fleet.run_on(lambda remote: remote.run(f"test -e {_mark(app)}"), databases)
-    return any(result.status == 0 for result in results.values())
+    """Passes over a server that does not answer: each database server has the mark."""
+    texts, _ = await fleet.run_on(lambda remote: ask(remote, read_mark, _mark(app), UNRECORDED), databases)
+    return any(text is not None for text in texts.values())
 
 
 def _mark(app: App) -> str:

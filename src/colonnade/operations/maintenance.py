@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from typing import Literal
 
 from colonnade.components.haproxy.api import turn_off, turn_on
@@ -17,11 +18,11 @@ from colonnade.onhost.steps.background import pause_mark
 from colonnade.operations.deploy.gates.process_gate import LOOK_EVERY, ProcessGate, ProcessWatch, require_running
 from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.detached import require_no_detached
-from colonnade.operations.opening.closing_notes import remove_note
 from colonnade.operations.opening.opening import open_operation
-from colonnade.operations.opening.unfinished_restore import app_restore_mark
+from colonnade.operations.opening.unfinished_restore import app_restore_mark, note_path
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.marks import set_mark
 from colonnade.remote.waiting import Wait, wait_for_all, waiting_for
 
 
@@ -46,8 +47,10 @@ async def maintenance(
         away = await switch_maintenance(session.site, fleet, state, [app.name for app in apps])
         if state == "off":
             # The operator gives up an interrupted restore of these apps.
-            unmark = " ".join(["rm -f", *(app_restore_mark(app.name) for app in apps)])
-            await fleet.run_on(lambda remote: remote.run(unmark), fleet.reached(session.site.with_role(Role.DB)))
+            databases = fleet.reached(session.site.with_role(Role.DB))
+            for app in apps:
+                with suppress(UserError):
+                    await set_mark(fleet, app_restore_mark(app.name), None, "cannot be written to", databases)
         if pause:
             await pause_apps(all_servers, session.log)
         await wait_for_all(_require_running(gates, session.log) for gates in resumed)
@@ -59,7 +62,7 @@ async def _take_over_pauses(all_servers: Sequence[AppServers]) -> None:
     """Makes the pauses the operator's, so that the repeat of an interrupted restore does not end them."""
     for servers in all_servers:
         names = servers.fleet.reached(servers.apps)
-        await servers.fleet.require(remove_note("pause", servers.app.name), "the pause cannot be recorded", names)
+        await set_mark(servers.fleet, note_path("pause", servers.app.name), None, "the pause cannot be recorded", names)
 
 
 async def resume(all_servers: Sequence[AppServers], log: Log) -> None:
@@ -107,16 +110,17 @@ async def _require_running(gates: Sequence[ProcessGate], log: Log) -> None:
         await gates[0].servers.run_on((gate.server for gate in gates), pausing.finish_resume)
 
 
-async def switch_maintenance(site: Site, fleet: Fleet, state: Literal["on", "off"], apps: Iterable[str]) -> list[str]:
+async def switch_maintenance(site: Site, fleet: Fleet, state: Literal["on", "off"], apps: Sequence[str]) -> list[str]:
     """Switches the page, and returns the load balancers that cannot be reached. Raises UserError if another fails.
 
     The page is the operator's from then on, also if an interrupted restore has turned it on.
     """
     turn = turn_on if state == "on" else turn_off
-    script = " && ".join(f"{remove_note('page', app)} && {turn(app, BALANCER)}" for app in apps)
-    balancers = site.with_role(Role.LB)
+    balancers, problem = site.with_role(Role.LB), f"maintenance could not be switched {state}"
+    for app in apps:
+        await set_mark(fleet, note_path("page", app), None, problem, fleet.reached(balancers))
     await fleet.require(
-        script, f"maintenance could not be switched {state}", fleet.reached(balancers), hint="try again"
+        " && ".join(turn(app, BALANCER) for app in apps), problem, fleet.reached(balancers), hint="try again"
     )
     return [server.name for server in balancers if server.name not in fleet.remotes]
 

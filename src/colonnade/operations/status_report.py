@@ -26,7 +26,7 @@ from colonnade.observe.front_pages import answering_apps
 from colonnade.observe.prometheus import Alert
 from colonnade.observe.status import DEGRADED, DOWN, SERVING, SiteStatus
 from colonnade.observe.stuck_work import with_stuck_work
-from colonnade.observe.visitors import WINDOW, Visitors, ignored_path, judge_visitors
+from colonnade.observe.visitors.status_verdict import WINDOW, Visitors, ignored_path, judge_visitors
 from colonnade.onhost.lib.time_limit import wait_at_most
 from colonnade.onhost.steps.visitor_results import Results, read_results
 from colonnade.operations.opening.unfinished import Unfinished, abandoned

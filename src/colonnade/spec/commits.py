@@ -7,11 +7,13 @@ import subprocess
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
+from io import BytesIO
 from pathlib import Path
 
 from colonnade.errors import UserError
 from colonnade.model.spec_history import Values, values_of
 from colonnade.spec.environments import is_lab, read_spec
+from colonnade.spec.user_text import decode
 
 MOST = 200
 """Commits of the spec that are looked at."""
@@ -44,8 +46,9 @@ class Checkout:
         """Returns the spec's values at a commit, or None if it was not valid TOML."""
         if commit not in self._values:
             self._values[commit] = None
-            texts = {name: self._git("show", f"{commit}:./{name}") or "" for name in self._files}
             with suppress(UserError):
+                files = {name: _run_git(self.path.parent, "show", f"{commit}:./{name}") for name in self._files}
+                texts = {name: decode(BytesIO(data or b""), name) for name, data in files.items()}
                 self._values[commit] = values_of(read_spec(self.path, self.environment, texts).data)
         return self._values[commit]
 
@@ -63,7 +66,7 @@ class Checkout:
     def _git(self, *words: str) -> str | None:
         """Runs git in the spec's folder, and returns its output, or None if it fails."""
         output = _run_git(self.path.parent, *words)
-        return None if output is None else output.decode("utf-8-sig", errors="replace")
+        return None if output is None else output.decode(errors="replace")
 
 
 def lacks_commit(folder: Path, revision: str) -> bool:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import codecs
+import json
 import re
 import sys
 import unicodedata
@@ -16,12 +16,6 @@ from colonnade.onhost.lib.sizes import format_size
 LARGEST = 8 << 20
 """Bytes. A spec with a thousand servers has 0.1 MB, and a provider's JSON for them about 6."""
 STDIN = "stdin"
-MARKS = (
-    # UTF-32 first: one of its marks begins with one of UTF-16.
-    ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "UTF-32"),
-    ((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE), "UTF-16"),
-)
-UNMARKED = ((re.compile(rb"(?:[\t-~]\0){4}"), "UTF-16LE"), (re.compile(rb"(?:\0[\t-~]){4}"), "UTF-16BE"))
 CURLY_QUOTES = "\u2018\u2019\u201a\u201c\u201d\u201e\u00ab\u00bb"
 DASHES = "\u2010\u2011\u2012\u2013\u2014\u2212"
 
@@ -51,7 +45,7 @@ def _decoded_stdin() -> str:
 def decode(file: IO[bytes], where: str, errors: str = "strict") -> str:
     """Reads a file as text, without a byte order mark.
 
-    Raises UserError if it is too large, or in a code page that it does not name.
+    Raises UserError if it is too large, or in an encoding that it does not name.
 
     `errors` is that of `bytes.decode`, for files that another program judges.
     """
@@ -59,15 +53,20 @@ def decode(file: IO[bytes], where: str, errors: str = "strict") -> str:
     if len(data) > LARGEST:
         text = f"too large: expected at most {format_size(LARGEST)} of text"
         raise UserError(where, text, "check that this is the right file")
-    encoding = _encoding(data)
+    # PowerShell writes UTF-16 where output is redirected, and so do spreadsheets for "Unicode text".
+    encoding = json.detect_encoding(data).upper().removesuffix("-SIG")
     try:
-        return data.decode(encoding, errors).lstrip("\ufeff")
+        text = data.decode(encoding, errors).lstrip("\ufeff")
     except UnicodeDecodeError as error:
         lines = data[: error.start].decode(encoding, "replace").lstrip("\ufeff").split("\n")
         text = f"not {encoding} text (byte {error.start + 1})"
         if encoding == "UTF-8":
             text += ": it may be in a code page such as Windows-1252"
         raise UserError(f"{where}:{len(lines)}:{len(lines[-1]) + 1}", text, "save it as UTF-8") from None
+    if errors == "strict" and encoding.endswith(("-BE", "-LE")) and not re.match(r"[\t-~]{4}", text):
+        problem = f"has a zero byte and no byte order mark: it may be {encoding} text, or no text"
+        raise UserError(where, problem, "save it as UTF-8")
+    return text
 
 
 def lookalike(char: str) -> tuple[str, str] | None:
@@ -82,17 +81,6 @@ def lookalike(char: str) -> tuple[str, str] | None:
     if category.startswith("Z"):
         return f"a {'no-break' if 'NO-BREAK' in unicodedata.name(char) else 'special'} space ({code})", "retype it"
     return (f"an invisible character ({code})", "delete it") if category == "Cf" else None
-
-
-def _encoding(data: bytes) -> str:
-    """Guesses the data's encoding.
-
-    PowerShell writes UTF-16 where output is redirected, and so do spreadsheets for "Unicode text".
-    """
-    for marks, encoding in MARKS:
-        if data.startswith(marks):
-            return encoding
-    return next((encoding for beginning, encoding in UNMARKED if beginning.match(data)), "UTF-8")
 
 
 def _with_line_feeds(text: str) -> str:

@@ -42,8 +42,8 @@ def read_yaml(text: str, where: str, unquoted: Callable[[str], str] = str) -> An
 
     Raises YAMLError, and UserError past the limits, for a key defined twice and for an alias without an anchor.
     """
-    # Events, since PyYAML's loaders recurse without a limit.
-    events: Iterator[Any] = yaml.parse(text, getattr(yaml, "CBaseLoader", yaml.BaseLoader))
+    # Events, since PyYAML's loaders refuse an anchor that is defined again, and crash on deep nesting.
+    events: Iterator[Any] = yaml.parse(text, yaml.CBaseLoader)
     anchors, values = dict[str | None, Any](), itertools.count()
 
     def node(start: Any, depth: int, is_key: bool = False) -> Any:

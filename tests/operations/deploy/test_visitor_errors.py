@@ -8,9 +8,10 @@ from unittest.mock import AsyncMock
 import pytest
 
 from colonnade.cli.common import session as cli_session
+from colonnade.observe.visitors import errors_verdict
+from colonnade.observe.visitors.errors_verdict import Periods, failing_pages, has_seen_enough
 from colonnade.operations.deploy import restart, rollback
-from colonnade.operations.deploy.visitors import errors_verdict, visitor_errors
-from colonnade.operations.deploy.visitors.errors_verdict import Periods, failing_pages, has_seen_enough
+from colonnade.operations.deploy.visitors import visitor_errors
 from colonnade.operations.deploy.visitors.visitor_log import VisitorLog
 from tests.operations.test_apply_guards import SPEC
 from tests.operations.test_one_question import Terminal

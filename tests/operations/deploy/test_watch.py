@@ -14,11 +14,11 @@ import pytest
 
 from colonnade.components.nginx.access_log import ACCESS_LOG
 from colonnade.errors import UserError
+from colonnade.observe.visitors.page_counts import Count, chance, merged, page_kinds
+from colonnade.observe.visitors.watch_verdict import judge_release
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.steps import visitor_results
 from colonnade.operations.deploy.visitors import watch_visitors
-from colonnade.operations.deploy.visitors.page_counts import Count, chance, merged, page_kinds
-from colonnade.operations.deploy.visitors.watch_verdict import judge_release
 from tests.operations.deploy.interrupted_site import make_site
 
 NEW, BESIDE, OTHER = "a-1b", "a-1", "b-1"

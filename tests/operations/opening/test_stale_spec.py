@@ -106,6 +106,16 @@ def test_a_rewritten_commit_counts_by_its_content(team: Team) -> None:
     assert team.undone("bob") == []
 
 
+def test_a_commit_of_a_spec_in_utf_16_counts_by_its_content(team: Team) -> None:
+    team.commit("ada", "workers = 4")
+    team.apply("ada")
+    team.write("bob", "workers = 4")
+    team.spec("bob").write_text(team.spec("bob").read_text(), encoding="utf-16")
+    team.git("bob", "commit", "--all", "--message=From PowerShell")
+    team.commit("bob", "workers = 2")
+    assert team.undone("bob") == []
+
+
 def test_a_revert_is_a_change_too(team: Team) -> None:
     team.commit("ada", "workers = 4")
     team.apply("ada")

@@ -16,6 +16,7 @@ from colonnade.model.resources import Task
 from colonnade.model.site import Server
 from colonnade.onhost.lib.metrics import FOLDER
 from colonnade.operations.patch import marks
+from colonnade.remote import marks as remote_marks
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
 from tests.sites import designed, example
@@ -52,7 +53,7 @@ def test_time_counts_from_the_first_apply_until_a_patch_ends_well(steps, tmp_pat
     fleet = Fleet({"app1": cast(Remote, server)})
     begun = Path(f"{tmp_path}{UNFINISHED_PATCH}")
     begun.parent.mkdir(parents=True)
-    steps.answer_marks(marks, lambda _: tmp_path)
+    steps.answer_marks(remote_marks, lambda _: tmp_path)
     (first,) = (task for _, task in designed("guestbook").servers["app1"].all(Task) if PATCHED in task.command)
     assert server.shell(first.command) == (0, b"", b"")
     assert abs(float(server.patched.read_text().split()[-1]) - time()) < 60

@@ -17,16 +17,16 @@ from colonnade.apply.drain.out_of_service import IS_CLOSING
 from colonnade.errors import UserError
 from colonnade.model.drain import Drain
 from colonnade.model.probe import Reading, Status
-from colonnade.model.recovery import UNFINISHED_PATCH
 from colonnade.model.site import Server
 from colonnade.observe import detached
 from colonnade.observe.status import NO_OUTAGE, SiteStatus, judge
 from colonnade.onhost.steps.detached import list_detached
-from colonnade.operations.patch import drain, health, marks, patch, read
+from colonnade.operations.patch import drain, health, patch, read
 from colonnade.operations.patch.health import Health
 from colonnade.operations.patch.patch import PatchOutcome, take_turns
 from colonnade.operations.patch.reboots import Connections
 from colonnade.operations.patch.server_updates import ServerUpdates, Update
+from colonnade.remote import marks
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.fleet import Fleet
 from tests.readings import Readings, all_well, lost, spoiled
@@ -112,8 +112,6 @@ class FakeRemote:
     world: World
 
     async def run(self, words: str, stdin: bytes = b"") -> Result:
-        if f"rm -f {UNFINISHED_PATCH}" in words:
-            self.world.begun.discard(self.server.name)
         return Result(3 if words == IS_CLOSING else 0, b"", b"")
 
     require = Remote.require

@@ -17,10 +17,10 @@ from colonnade.operations import maintenance
 from colonnade.operations.backup.recovery_target import Goal
 from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.dumps.room import Room
-from colonnade.operations.opening import unfinished_restore
 from colonnade.operations.opening.unfinished_restore import app_restore_mark
 from colonnade.operations.restore import abort, one_app, restore
 from colonnade.operations.restore.closing import SwitchState, servers_to_claim, servers_to_open, stays_on
+from colonnade.remote import marks
 from colonnade.remote.connection import Remote, Result
 from tests.operations.restore.test_restore import MOMENT, TARGET, TO
 from tests.spec.conftest import APP
@@ -106,7 +106,7 @@ class Site:
 def site(steps, monkeypatch):
     site = Site(steps)
     steps.note(Remote, "run", site.shell)
-    steps.answer_marks(unfinished_restore, lambda server: site.path(server, ""))
+    steps.answer_marks(marks, lambda server: site.path(server, ""))
     steps.note(AppServers, "run_on", site.step)
     monkeypatch.setattr(acl_file, "admin_command", lambda socket, words: "true")
     dump = SimpleNamespace(traits=SimpleNamespace(extensions={}, locale="", size=1))

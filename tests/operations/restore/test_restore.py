@@ -199,7 +199,8 @@ def test_new_servers_are_applied_restored_deployed_and_backed_up(from_nothing):
     assert serves.startswith("shop serves: ")
     assert steps.events == [
         *("site_lock", "unfinished_restore"),
-        *(f"{name}: rm -f /etc/colonnade/has-database /etc/colonnade/unfinished-restore" for name in "abc"),
+        *(f"{name}: rm -f /etc/colonnade/has-database" for name in "abc"),
+        "unmarked",
         *("end site_lock", "apply", "site_lock", "recorded_run", "read_all_backups", "primary_by_files"),
         *("find_target", "room_warnings", "unmounted_uploads", "discard_former_data", "marked", "keep_present"),
         *("replace, b leads", "end unmounted_uploads", "unmarked", "last_commit"),

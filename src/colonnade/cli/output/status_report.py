@@ -11,7 +11,7 @@ from colonnade.model.site import Role, Site
 from colonnade.observe.prometheus import Alert
 from colonnade.observe.refusals import Refusal
 from colonnade.observe.status_json import as_document
-from colonnade.observe.visitors import Visitors
+from colonnade.observe.visitors.status_verdict import Visitors
 from colonnade.operations.status_report import StatusReport
 
 MOST_ALERTS, MOST_REFUSALS = 8, 3

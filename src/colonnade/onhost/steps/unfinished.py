@@ -42,12 +42,26 @@ class Marks(TypedDict):
 
 
 def write_mark(path: str, text: str | None, problem: str) -> None:
-    """Writes an operation's mark, or removes the mark for None. Raises Failed with `problem` if that fails."""
+    """Writes an operation's mark, or removes the mark for None. Raises Failed with `problem` if that fails.
+
+    An empty mark needs no block of the disk.
+    """
     try:
         if text is None:
             discard(path)
         else:
-            write_atomically(path, f"{text}\n")
+            write_atomically(path, text and f"{text}\n")
+    except OSError as error:
+        raise Failed(problem, str(error)) from error
+
+
+def read_mark(path: str, problem: str) -> str | None:
+    """Returns a mark's text, or None if there is no mark. Raises Failed with `problem` if it cannot be read."""
+    try:
+        with open(path, errors="replace") as file:
+            return file.read().strip()
+    except FileNotFoundError:
+        return None
     except OSError as error:
         raise Failed(problem, str(error)) from error
 

@@ -59,8 +59,6 @@ class Results(TypedDict):
 
 
 class Answers(TypedDict):
-    """Deploy keys and servers of other releases exchange this form, so its fields keep their meaning."""
-
     rows: list[Row]
     until: float
     """The caller's next `since`, by this server's clock."""

@@ -14,9 +14,10 @@ from colonnade.model.site import Role
 from colonnade.onhost.steps.background import pause_mark
 from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.maintenance import pause_apps, resume
-from colonnade.operations.opening.closing_notes import Switch, note_path, remove_note, write_note
+from colonnade.operations.opening.unfinished_restore import Switch, note_path
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet
+from colonnade.remote.marks import marked_servers, set_mark
 
 Restore = Literal["site", "app"]
 """The restore of the whole site, or that of one app."""
@@ -58,8 +59,9 @@ async def hide_page(session: Session, fleet: Fleet, apps: Collection[App], resto
     balancers = fleet.reached(session.site.with_role(Role.LB))
     for app in apps:
         states = await _read_states(fleet, balancers, "page", app)
-        script = f"{turn_off(app.name, BALANCER)} && {remove_note('page', app.name)}"
-        await fleet.require(script, "maintenance could not be switched off", servers_to_open(states, restore))
+        owned, problem = servers_to_open(states, restore), "maintenance could not be switched off"
+        await fleet.require(turn_off(app.name, BALANCER), problem, owned)
+        await set_mark(fleet, note_path("page", app.name), None, problem, owned)
         if stays_on(states, restore):
             session.log(f"{app.spec_name} stays in maintenance, as it was before: {_open_command(app)}")
 
@@ -78,26 +80,25 @@ async def resume_app(servers: AppServers, log: Log) -> None:
         log(f"{app.spec_name} stays paused, as it was before: {_open_command(app)}")
     owned = Fleet({name: fleet.remotes[name] for name in servers_to_open(states, "app")})
     await resume([replace(servers, fleet=owned)], log)
-    await owned.require(remove_note("pause", app.name), "the end of the pause cannot be recorded")
+    await set_mark(owned, note_path("pause", app.name), None, "the end of the pause cannot be recorded")
 
 
 async def _claim(fleet: Fleet, names: list[str], switch: Switch, app: App, restore: Restore) -> None:
     """Records the restore as the owner of the app's switch, on the servers where the switch is off."""
     states = await _read_states(fleet, names, switch, app)
     problem = "the state of the restore cannot be recorded"
-    await fleet.require(write_note(switch, app.name, restore), problem, servers_to_claim(states))
+    await set_mark(fleet, note_path(switch, app.name), restore, problem, servers_to_claim(states))
 
 
 async def _read_states(fleet: Fleet, names: list[str], switch: Switch, app: App) -> dict[str, SwitchState]:
-    is_on = f"grep -qsxF {app.name} {FILE}" if switch == "page" else f"[ -e {pause_mark(app.name)} ]"
-    note = note_path(switch, app.name)
-    script = f"if {is_on}; then echo on; else echo off; fi; [ ! -e {note} ] || cat {note}"
-    answers = await fleet.require(script, f"does not say whether {app.spec_name} is in maintenance", names)
-    states = {}
-    for name, answer in answers.items():
-        position, _, owner = answer.decode().partition("\n")
-        states[name] = SwitchState(position == "on", owner.strip())
-    return states
+    problem = f"does not say whether {app.spec_name} is in maintenance"
+    if switch == "page":
+        pages = await marked_servers(fleet, FILE, problem, names)
+        closed = {name for name, apps in pages.items() if app.name in apps.splitlines()}
+    else:
+        closed = set(await marked_servers(fleet, pause_mark(app.name), problem, names))
+    owners = await marked_servers(fleet, note_path(switch, app.name), problem, names)
+    return {name: SwitchState(name in closed, owners.get(name, "")) for name in names}
 
 
 def _open_command(app: App) -> str:

@@ -10,7 +10,7 @@ from colonnade.components.pgbackrest.api import BackupOptions
 from colonnade.components.standby.api import first_site
 from colonnade.errors import Exit, UserError
 from colonnade.model.progress import silent
-from colonnade.model.recovery import HAS_DATABASE, UNFINISHED_RESTORE
+from colonnade.model.recovery import HAS_DATABASE
 from colonnade.model.site import Role
 from colonnade.operations.apply import Applied, apply
 from colonnade.operations.apply_guards import Allowed
@@ -104,7 +104,8 @@ async def _allow_empty_database(session: Session) -> None:
         # `apply` needs a database that starts.
         if await unfinished_restore(session.site, databases) and (kept := await read_kept(databases)):
             await return_to_former_data(session, fleet, databases, kept)
-        await fleet.require(f"rm -f {HAS_DATABASE} {UNFINISHED_RESTORE}", f"{HAS_DATABASE} cannot be removed")
+        await fleet.require(f"rm -f {HAS_DATABASE}", f"{HAS_DATABASE} cannot be removed")
+        await mark_restore(fleet, None)
 
 
 async def _require_last_to_serve(session: Session, fleet: Fleet) -> None:

@@ -9,7 +9,7 @@ from colonnade.model.site import Role
 from colonnade.observe.app_verdict import judge_app
 from colonnade.observe.detached import DetachedCommands, read_detached
 from colonnade.observe.programs import Programs, read_programs
-from colonnade.observe.visitors import WINDOW, Visitors, ignored_path, judge_visitors
+from colonnade.observe.visitors.status_verdict import WINDOW, Visitors, ignored_path, judge_visitors
 from colonnade.onhost.steps.visitor_results import read_results
 from colonnade.operations.deploy.access.developer import DeveloperKey
 from colonnade.remote.agent import ask

@@ -1,1 +1,1 @@
-"""What visitors get while an app changes, and afterwards."""
+"""Follows what visitors get while an app changes, and afterwards. `observe/visitors/` judges it."""

@@ -12,8 +12,7 @@ from time import monotonic
 from colonnade.model.app import App
 from colonnade.model.plurals import counted
 from colonnade.model.progress import Log
-from colonnade.operations.deploy.servers.server_steps import AppServers
-from colonnade.operations.deploy.visitors.errors_verdict import (
+from colonnade.observe.visitors.errors_verdict import (
     LONGEST,
     LOOK_EVERY,
     FailingPage,
@@ -21,6 +20,7 @@ from colonnade.operations.deploy.visitors.errors_verdict import (
     failing_pages,
     has_seen_enough,
 )
+from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.deploy.visitors.visitor_log import VisitorLog
 from colonnade.remote.waiting import Wait
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 
 from colonnade.errors import UserError
 from colonnade.model.site import Server
-from colonnade.observe.visitors import ignored_path
+from colonnade.observe.visitors.status_verdict import ignored_path
 from colonnade.onhost.steps.visitor_results import Row, count_answers
 from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.remote.waiting import wait_for_all

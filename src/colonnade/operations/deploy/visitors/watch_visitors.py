@@ -7,12 +7,12 @@ from dataclasses import dataclass
 from time import monotonic
 
 from colonnade.model.progress import Log
+from colonnade.observe.visitors.page_counts import merged
+from colonnade.observe.visitors.watch_verdict import UNJUDGED, judge_release
 from colonnade.onhost.steps.visitor_results import Row
 from colonnade.operations.deploy.gates.health_gate import Unhealthy
 from colonnade.operations.deploy.servers.server_steps import AppServers
-from colonnade.operations.deploy.visitors.page_counts import merged
 from colonnade.operations.deploy.visitors.visitor_log import VisitorLog
-from colonnade.operations.deploy.visitors.watch_verdict import UNJUDGED, judge_release
 from colonnade.remote.waiting import Wait
 
 LOOK_EVERY = 1.0

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from colonnade.onhost.steps.visitor_results import Row
@@ -87,6 +87,11 @@ def is_worse(count: Count, other: Count) -> bool:
     """Returns whether `count` has more failures than `other`, by a difference that matters."""
     has_higher_odds = count.failures * other.successes > LEAST_ODDS * other.failures * count.successes
     return has_higher_odds and count.failures >= LEAST_SHARE * count.requests
+
+
+def is_clearly_worse(pairs: Sequence[tuple[Count, Count]], limit: float) -> bool:
+    """Returns whether the first side of the pairs is worse, and the chance of such a difference is below `limit`."""
+    return is_worse(total(count for count, _ in pairs), total(other for _, other in pairs)) and chance(pairs) < limit
 
 
 def chance(pairs: Iterable[tuple[Count, Count]]) -> float:

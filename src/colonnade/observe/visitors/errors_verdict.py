@@ -5,18 +5,17 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from colonnade.onhost.steps.visitor_results import Row
-from colonnade.operations.deploy.visitors.page_counts import (
+from colonnade.observe.visitors.page_counts import (
     ANY_NAME,
     LEAST_FAILURES,
     LEAST_SHARE,
     Count,
-    chance,
     count_by_kind,
-    is_worse,
+    is_clearly_worse,
     page_kinds,
     total,
 )
+from colonnade.onhost.steps.visitor_results import Row
 
 # A wrong warning costs less than a wrong rollback, so this is higher than the chance that a watch accepts.
 CHANCE = 0.01
@@ -90,4 +89,4 @@ def has_seen_enough(periods: Periods, seconds: float) -> bool:
 def _has_new_errors(now: Count, before: Count, least_failures: int) -> bool:
     if not before.failures:
         return now.failures >= max(least_failures, LEAST_SHARE * now.requests)
-    return is_worse(now, before) and chance([(now, before)]) < CHANCE
+    return is_clearly_worse([(now, before)], CHANCE)

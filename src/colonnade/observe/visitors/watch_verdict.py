@@ -10,17 +10,17 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from colonnade.onhost.steps.visitor_results import Row
-from colonnade.operations.deploy.visitors.page_counts import (
+from colonnade.observe.visitors.page_counts import (
     ANY_NAME,
     LEAST_FAILURES,
     Count,
-    chance,
     count_by_kind,
+    is_clearly_worse,
     is_worse,
     page_kinds,
     total,
 )
+from colonnade.onhost.steps.visitor_results import Row
 
 ALL_PAGES = ""
 # The chance, at one look, that equal releases differ so much on any page.
@@ -59,21 +59,17 @@ class Group:
 
     def is_regression(self, limit: float) -> bool:
         """Returns whether the new workers are clearly worse. If their predecessors fail too, the server is at fault."""
-        if self.new.failures < LEAST_FAILURES or not is_worse(self.new, self.old):
-            return False
         if self.predecessors.failures and not is_worse(self.new, self.predecessors):
             return False
-        return chance(self.pairs) < limit
+        return self.new.failures >= LEAST_FAILURES and is_clearly_worse(self.pairs, limit)
 
     def is_repair(self, limit: float) -> bool:
         """Returns whether the old workers are clearly worse. If the predecessors are not, a server is at fault."""
-        if self.old.failures < LEAST_FAILURES or not is_worse(self.old, self.new):
-            return False
         if self.predecessors.requests and not is_worse(self.predecessors, self.new):
             return False
         if self.old.mostly_fails and not self.new.failures:
             limit = CHANCE_IN_OUTAGE
-        return chance((old, new) for new, old in self.pairs) < limit
+        return self.old.failures >= LEAST_FAILURES and is_clearly_worse([(old, new) for new, old in self.pairs], limit)
 
     def __str__(self) -> str:
         requests = "requests" if self.name == ALL_PAGES else f"requests for {self.name}"

@@ -26,7 +26,7 @@ JUST_NOW = 2
 
 
 @dataclass(frozen=True, slots=True)
-class Count:
+class Ended:
     """Requests that have ended alike in one second."""
 
     age: int
@@ -95,7 +95,7 @@ def judge_visitors(app: str, answers: Collection[Results]) -> Visitors:
     for answer in answers:
         for name, age, result, path, requests in answer["counts"]:
             if name == app and age < seconds:
-                counts.append(Count(age, result, path, requests))
+                counts.append(Ended(age, result, path, requests))
     calm_seconds = min((count.age for count in counts if count.result != ANSWERED), default=None)
     recent = _tally(counts, (ERROR, ABANDONED), seconds)
     failing = _failing(counts)
@@ -118,7 +118,7 @@ def _refusals(app: str, answers: Iterable[Results], seconds: int) -> tuple[Refus
     return sum_refusals(logged)
 
 
-def _failing(counts: Sequence[Count]) -> Tally | None:
+def _failing(counts: Sequence[Ended]) -> Tally | None:
     """Returns the tally of ongoing failures if they are enough to call the app failing, or else None."""
     failures = _ongoing(counts, (ERROR, ABANDONED))
     if failures and failures.share > MOST:
@@ -128,7 +128,7 @@ def _failing(counts: Sequence[Count]) -> Tally | None:
     return errors if errors and errors.failed >= ENOUGH and errors.share >= SOME else None
 
 
-def _ongoing(counts: Sequence[Count], results: Collection[str]) -> Tally | None:
+def _ongoing(counts: Sequence[Ended], results: Collection[str]) -> Tally | None:
     """Returns the requests since the latest few failures began. None if the failures are too few, or have stopped."""
     ages = _latest_ages(count for count in counts if count.result in results)
     if not ages:
@@ -152,7 +152,7 @@ def _usual_gap(ages: Sequence[int], tally: Tally) -> int:
     return median_low(gaps) if len(gaps) > 1 else 1
 
 
-def _latest_ages(failures: Iterable[Count]) -> list[int]:
+def _latest_ages(failures: Iterable[Ended]) -> list[int]:
     """Returns the age of each of the latest failures, the newest first."""
     ages = []
     for failure in sorted(failures, key=lambda failure: failure.age):
@@ -160,7 +160,7 @@ def _latest_ages(failures: Iterable[Count]) -> list[int]:
     return ages[:ENOUGH]
 
 
-def _tally(counts: Iterable[Count], failed_results: Collection[str], seconds: int) -> Tally:
+def _tally(counts: Iterable[Ended], failed_results: Collection[str], seconds: int) -> Tally:
     requests, by_path = 0, Counter[str]()
     for count in counts:
         if count.age < seconds:
