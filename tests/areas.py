@@ -246,7 +246,7 @@ AREAS = {
         "apply/generations cli/restart cli/maintenance operations/maintenance operations/deploy/restart "
         "operations/deploy/gates/process_gate onhost/steps/app_ onhost/steps/background onhost/steps/generations "
         "onhost/steps/in_use onhost/steps/pausing "
-        "components/app/alerts components/app/background components/app/bounds components/app/job_metrics "
+        "components/app/alerts components/app/background components/app/probes components/app/job_metrics "
         "components/app/settings",
     ),
     "healing": Area(
@@ -502,7 +502,7 @@ AREAS = {
     "sudo": Area(
         Cost(11, 3.9),
         "lab/other_computer",
-        "lab/sudo lab/root_process lab/requirements lab/forwarding lab/apt_sources spec/state_owner trial/machine",
+        "lab/sudo lab/root_process lab/requirements lab/network lab/apt_sources spec/state_owner trial/machine",
     ),
     "tutorial": Area(Cost(10, 9.3), _in("lab", "tutorial first_server")),
     **{f"upgrade-{commit[:7]}": replace(UPGRADE, case=commit[:7]) for commit in TAKEN_OVER},

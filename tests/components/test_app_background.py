@@ -12,9 +12,8 @@ from pathlib import Path
 import pytest
 
 from colonnade.components.app.background import process_units
-from colonnade.components.app.bounds import read_bounds
 from colonnade.components.app.jobs import run_now
-from colonnade.components.app.probes import read_job, read_process
+from colonnade.components.app.probes import read_bounds, read_job, read_process
 from colonnade.components.app.sandbox import apart
 from colonnade.components.app.settings import differences, fingerprints
 from colonnade.model.app import App, Job, Process

@@ -7,8 +7,7 @@ import hashlib
 import hmac
 
 from colonnade.components.databases.roles import fingerprint, roles_sql
-from colonnade.components.pgbouncer import users
-from colonnade.components.pgbouncer.scram import scram_verifier
+from colonnade.components.pgbouncer import scram_verifier, users
 from tests.sites import VAULT, designed
 
 SALT = "W22ZaJ0SNY7soEsUEjb6gQ=="

@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import hashlib
+import json
 import re
 import shlex
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 from packaging.requirements import InvalidRequirement, Requirement
 
-from colonnade.build import locks, pipenv
+from colonnade.build import locks
 from colonnade.build.app_servers import normalised
 from colonnade.build.project import (
     declares_dependencies,
@@ -28,6 +30,9 @@ INCLUDE = re.compile(r"(-r|-c|--requirement|--constraint)[\s=]*(?!\S*://)(\S.*)"
 COMMENT = re.compile(r"(^|\s)#.*")
 PLAIN = ("requirements.txt", *(f"requirements/{name}.txt" for name in ("production", "prod", "base", "requirements")))
 """The first that is there decides."""
+LOCK = "Pipfile.lock"
+DEFAULT_SOURCE = "pypi"
+"""Pipenv's name for the public index, for which uv's own settings count."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,7 +73,7 @@ def _is_exact(line: str) -> bool:
 
 def has_requirements(folder: Path) -> bool:
     """Returns whether any file names what the app needs; none of them is read."""
-    names = (*locks.RENEWED_BY, *PLAIN, pipenv.LOCK, "setup.py", "setup.cfg", "pyproject.toml")
+    names = (*locks.RENEWED_BY, *PLAIN, LOCK, "setup.py", "setup.cfg", "pyproject.toml")
     plain = any((place / name).is_file() for place in project_folders(folder) for name in names)
     return plain or any(folder.glob("requirements*.txt")) or (locks.workspace(folder) / "uv.lock").is_file()
 
@@ -93,8 +98,8 @@ def _of_project(project: Path, cache: Path, python: str) -> Requirements | None:
         return _read(other.name, other, project, project)
     if is_package(project) and not declares_dependencies(project):
         return Requirements("setup.py", _written((".",), cache), (".",), project, project)
-    if (project / pipenv.LOCK).is_file():
-        return _read(pipenv.LOCK, _written(pipenv.locked_lines(project / pipenv.LOCK), cache), project, project)
+    if (project / LOCK).is_file():
+        return _read(LOCK, _written(_pipenv_lines(project / LOCK), cache), project, project)
     return None
 
 
@@ -152,3 +157,26 @@ def _included(path: Path, option: str, name: str, paths: tuple[Path, ...]) -> It
     prefix = "-c " if option in ("-c", "--constraint") else ""
     if file not in paths:
         yield from (prefix + line for line in _lines(file, paths))
+
+
+def _pipenv_lines(lock: Path) -> tuple[str, ...]:
+    """Returns the lock's own indexes, and its packages without those for development."""
+    try:
+        content = json.loads(read_text(lock))
+        sources = (source for source in content["_meta"].get("sources", ()) if source["name"] != DEFAULT_SOURCE)
+        indexes = (f"--extra-index-url {source['url']}" for source in sources)
+        return (*indexes, *(_pipenv_line(name, package) for name, package in content["default"].items()))
+    except (ValueError, KeyError, TypeError, AttributeError) as error:
+        raise UserError(str(lock), f"not a lock file of Pipenv: {error!r}", "pipenv lock") from error
+
+
+def _pipenv_line(name: str, package: dict[str, Any]) -> str:
+    extras = f"[{','.join(package['extras'])}]" if package.get("extras") else ""
+    marker = f" ; {package['markers']}" if package.get("markers") else ""
+    if "git" in package:
+        folder = f"#subdirectory={package['subdirectory']}" if "subdirectory" in package else ""
+        return f"{name}{extras} @ git+{package['git'].removeprefix('git+')}@{package['ref']}{folder}{marker}"
+    if place := package.get("path") or package.get("file"):
+        return f"{place if '://' in place or place.startswith(('.', '/')) else f'./{place}'}{extras}{marker}"
+    hashes = "".join(f" --hash={digest}" for digest in package.get("hashes", ()))
+    return f"{name}{extras}{package['version']}{marker}{hashes}"

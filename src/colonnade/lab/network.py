@@ -11,13 +11,14 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.errors import UserError
-from colonnade.lab import forwarding, host
+from colonnade.lab import host
 from colonnade.lab.spec import LabSpec, Machine
 
 PREFIXES = {4: 24, 6: 64}
 """How wide the lab's networks are, by version."""
 Interface = IPv4Interface | IPv6Interface
 IFF_UP = 0x1
+FIREWALLS = ("iptables", "ip6tables")
 
 
 def ensure_bridge(spec: LabSpec, log: host.Log) -> None:
@@ -29,13 +30,13 @@ def ensure_bridge(spec: LabSpec, log: host.Log) -> None:
         host.run("ip", "link", "add", spec.bridge, "address", address, "type", "bridge", "forward_delay", "0")
     _set_address(spec)
     host.run("ip", "link", "set", spec.bridge, "up")
-    forwarding.allow(spec.bridge, log)
+    _allow_forwarding(spec.bridge, log)
 
 
 def remove_bridge(bridge: str) -> None:
     """Deletes the bridge and its rule in this computer's firewall. An empty name means that there is none."""
     if bridge:
-        forwarding.remove_rules(bridge)
+        _remove_forwarding(bridge)
         remove(bridge)
 
 
@@ -138,3 +139,31 @@ def _set_address(spec: LabSpec) -> None:
 def link_address(name: str) -> str:
     """Derives a stable, locally administered (02) MAC address from a name."""
     return "02:" + hashlib.sha256(name.encode()).digest()[:5].hex(":")
+
+
+def _allow_forwarding(bridge: str, log: host.Log) -> None:
+    """Adds a rule that accepts the packets that stay on the bridge, if the policy would drop them.
+
+    With the module br_netfilter, such packets count as forwarded. A rule in a table of our own would not help: a packet
+    must pass all tables.
+    """
+    for tool in FIREWALLS:
+        drops = "-P FORWARD DROP" in host.attempt(tool, "--wait", "--list-rules", "FORWARD").stdout
+        if drops and not _has_rule(tool, bridge):
+            host.run(tool, "--wait", "--insert", *_rule(bridge))
+            log(f"{bridge}: {tool} drops forwarded packets, as with Docker; added a rule for the lab's own packets")
+
+
+def _remove_forwarding(bridge: str) -> None:
+    for tool in FIREWALLS:
+        while _has_rule(tool, bridge):
+            host.run(tool, "--wait", "--delete", *_rule(bridge))
+
+
+def _has_rule(tool: str, bridge: str) -> bool:
+    return host.attempt(tool, "--wait", "--check", *_rule(bridge)).returncode == 0
+
+
+def _rule(bridge: str) -> list[str]:
+    """Returns the iptables rule that accepts packets that stay on the bridge."""
+    return ["FORWARD", "-i", bridge, "-o", bridge, "-j", "ACCEPT"]

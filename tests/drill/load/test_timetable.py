@@ -7,8 +7,8 @@ from random import Random
 
 import pytest
 
+from colonnade.drill.load.generator import Due, offsets, timetable
 from colonnade.drill.load.load import Stream
-from colonnade.drill.load.timetable import Due, offsets, timetable
 
 ARRIVALS = ("constant", "jitter", "exponential")
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from colonnade.onhost.steps import migrate
-from colonnade.operations.deploy.migrations.migration_output import MigrationOutput
+from colonnade.operations.deploy.migrations.migration import MigrationOutput
 
 UNIT = migrate.MigrateUnit(command=(), properties=(), guard="guard", reports="/dev/null")
 

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import os
+import shlex
+import shutil
+import sys
 from collections.abc import Sequence
+from pathlib import Path
 
-from colonnade.cli.common.program_name import program_name
 from colonnade.model.suggested_commands import IN_LAB, Completion
 from colonnade.model.verbs import GROUPS
 
@@ -13,6 +17,7 @@ WITH_VALUE = (*SITE, "-o", "--output")
 ALONE = ("-y", "--yes")
 given: dict[str, str] = {}
 """Of this run: `-e` and `-f` with their values."""
+NAME = "colonnade"
 
 
 def verb_first(words: Sequence[str]) -> list[str]:
@@ -53,3 +58,15 @@ def completion() -> Completion:
 
 def with_given_options(text: str) -> str:
     return completion().in_text(text)
+
+
+def program_name() -> str:
+    """Returns `colonnade`, or what the operator has typed in its place. Output for scripts has the plain name."""
+    program = Path(sys.argv[0])
+    if program.name != NAME or not sys.stdout.isatty():
+        return NAME
+    in_path = shutil.which(NAME)
+    name = NAME if in_path and Path(in_path).resolve() == program.resolve() else shlex.quote(sys.argv[0])
+    # Root has another key for secrets. A shell of root needs no sudo.
+    run_by_sudo = Path(os.environ.get("SUDO_COMMAND", "").partition(" ")[0]).name
+    return f"sudo {name}" if os.geteuid() == 0 and run_by_sudo in (NAME, "make") else name

@@ -10,14 +10,17 @@ from functools import partial
 
 from colonnade.components.app import record_watch
 from colonnade.components.app.background import process_unit, running_instance
-from colonnade.components.app.bounds import bounds_probe
 from colonnade.components.app.old_copies import old_copies_probe
-from colonnade.components.app.sandbox import RELEASES, WORKERS, root
+from colonnade.components.app.sandbox import RELEASES, WORKERS, account, root, temporary_folders
 from colonnade.components.app.workers import environment_of, serves, unit
+from colonnade.components.base.api import journal_bytes
+from colonnade.components.shared.journals import journal_of
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.probe import CURL_TIMED_OUT, NO_ANSWER, NO_FACTS, Output, Probe, ProbeFacts, Result, Status
+from colonnade.model.scripts import shell_script
 from colonnade.model.site import Server, host_port
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.lib.unit_names import SUFFIXES, SUPERVISED, AppUnit
 from colonnade.onhost.steps.background import pause_mark
 
@@ -28,6 +31,10 @@ SHOW_PROCESS = (
     "read -r now _ </proc/uptime; echo $ActiveState $NRestarts $ExecMainStartTimestampMonotonic $now $Job"
 )
 OUT_OF_MEMORY = re.compile(r"^OOM=(\d+).*\n?", re.MULTILINE)
+FULL = 0.95
+# journald deletes an eighth of the journal at a time.
+JOURNAL_FULL = 0.75
+SHORTEST_JOURNAL = 3600
 
 
 def read_worker(app: App, output: Output) -> Result:
@@ -170,3 +177,28 @@ def _background_probes(app: App) -> Iterable[Probe]:
         name = AppUnit(app.name, job.name).stem
         show = f"systemctl show -P ActiveState {name}.timer; systemctl show -P Result {name}.service"
         yield Probe("app", f"{name}.timer", f"{show}; {paused}", read_job)
+
+
+def bounds_probe(layout: Layout, app: App) -> Probe:
+    """Returns the probe that reports whether the app has filled a temporary folder or its journal."""
+    folders, journal = " ".join(temporary_folders(app)), journal_of(app)
+    script = shell_script("components/app", "bounds", ACCOUNT=account(app.name), FOLDERS=folders, JOURNAL=journal)
+    return Probe("app", f"files of {app.spec_name}", script, lambda out: read_bounds(app, journal_bytes(layout), out))
+
+
+def read_bounds(app: App, journal_limit: int, output: Output) -> Result:
+    """Reads the lines of scripts/bounds.sh. A short journal fails no request, so it is only a note."""
+    lines = [line.split() for line in output.text.splitlines()]
+    if not lines or lines[-1][0] != "now":
+        return Status.UNKNOWN, "its folders cannot be measured", NO_FACTS
+    for _, free, blocks, block_size, path in (words for words in lines if words[0] == "tmpfs"):
+        if int(blocks) and int(free) <= (1 - FULL) * int(blocks):
+            folder, size = path.partition("/root")[2], format_size(int(blocks) * int(block_size))
+            text = f"{folder} is full at {size}: delete files there, or raise tmp_size in [apps.{app.spec_name}]"
+            return Status.DEGRADED, text, NO_FACTS
+    now = int(lines[-1][1])
+    files = [(float(words[1]), int(words[2]) << 10) for words in lines if words[0] == "journal"]
+    if sum(size for _, size in files) > JOURNAL_FULL * journal_limit and now - min(files)[0] < SHORTEST_JOURNAL:
+        note = f"{app.spec_name} logs so much that its journal reaches back less than an hour"
+        return Status.OK, note, replace(NO_FACTS, at_limit=note)
+    return Status.OK, "within their limits", NO_FACTS

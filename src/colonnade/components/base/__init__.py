@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
+from itertools import groupby
 from pathlib import Path
 
 from colonnade.components.base.diagnostics import diagnostics
@@ -13,10 +14,10 @@ from colonnade.components.base.operators import KEY_FILES, operator_resources
 from colonnade.components.base.options import BaseOptions
 from colonnade.components.base.probes import probes
 from colonnade.components.base.readers import reader_resources, sshd_section
-from colonnade.components.base.reserved_ports import OUTGOING_PORTS, reserved_ports
-from colonnade.components.base.slices import slice_files
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.journals import REQUESTS_UNIT, logs_requests, namespaces
+from colonnade.components.shared.kernel_limits import BACKGROUND_SHARE, apps_share
+from colonnade.components.shared.postgres.clients import PRIMARY_PORT, REPLICA_PORT
 from colonnade.components.shared.programs import shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
@@ -27,6 +28,7 @@ from colonnade.model.revision import PATH as REVISION
 from colonnade.model.revision import revision_text
 from colonnade.model.site import Role, Server, Site
 from colonnade.model.sizes import size_in_bytes
+from colonnade.onhost.lib.slices import APPS, BACKGROUND
 from colonnade.onhost.steps.candidates import LEASES
 
 SYSCTL = "/etc/sysctl.d/50-colonnade.conf"
@@ -45,6 +47,11 @@ NEEDRESTART = "/etc/needrestart/conf.d/50-colonnade.conf"
 PROGRAMS = "/etc/colonnade/base"
 UNDRAIN = "/etc/systemd/system/colonnade-undrain.service"
 WEEK = 7
+OUTGOING_PORTS = range(15000, 65001)
+APPS_FILE, BACKGROUND_FILE = f"/etc/systemd/system/{APPS}", f"/etc/systemd/system/{BACKGROUND}"
+# systemd reads this folder for each slice whose name begins with `system-apps-`.
+EACH_APP = "/etc/systemd/system/system-apps-.slice.d/50-colonnade.conf"
+LOGINS = "/etc/systemd/system/user.slice.d/50-colonnade.conf"
 
 
 def listen(site: Site, server: Server) -> Iterable[Offer]:
@@ -195,6 +202,23 @@ def _crowding(night: Counter[frozenset[Role]], servers: Iterable[Server]) -> tup
     """Returns how many servers of the night share a role with `servers`, and how many servers the night has."""
     roles = frozenset(role for server in servers for role in server.roles)
     return sum(count for other_roles, count in night.items() if other_roles & roles), night.total()
+
+
+def reserved_ports(layout: Layout) -> str:
+    """Returns the site's ports among those of outgoing connections, as in `15432-15433,26379`."""
+    listened = {PRIMARY_PORT, REPLICA_PORT, *(listener.port for listener in layout.listeners)}
+    ports = sorted(port for port in listened if port in OUTGOING_PORTS)
+    runs = ([port for _, port in run] for _, run in groupby(enumerate(ports), lambda pair: pair[1] - pair[0]))
+    return ",".join(f"{run[0]}-{run[-1]}" if run[1:] else str(run[0]) for run in runs)
+
+
+def slice_files(layout: Layout, server: Server) -> Iterable[File]:
+    """Yields the files of the slices. systemd applies a change when it reloads, so nothing restarts."""
+    yield File(BACKGROUND_FILE, render("base", BACKGROUND_FILE, percent=BACKGROUND_SHARE / 10))
+    yield File(LOGINS, render("base", LOGINS))
+    if server.has(Role.APP):
+        yield File(APPS_FILE, render("base", APPS_FILE, percent=apps_share(layout, server).value / 10))
+        yield File(EACH_APP, render("base", EACH_APP))
 
 
 COMPONENT = Component(

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import base64
+import hashlib
+import hmac
 from collections.abc import Iterable
+from functools import lru_cache
 
 from colonnade.components.pgbouncer import reconnect
 from colonnade.components.pgbouncer.alerts import alerts
-from colonnade.components.pgbouncer.scram import scram_verifier
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults, signal
 from colonnade.components.shared.journals import restarts_journal
@@ -45,6 +48,8 @@ PORT = end_revoked.PORT
 USERS = end_revoked.USERS
 SOCKETS = end_revoked.SOCKETS
 END_REVOKED = "/etc/colonnade/pgbouncer/end-revoked"
+# RFC 7677 asks for at least 4096; PostgreSQL's scram_iterations default is the same.
+ITERATIONS = 4096
 
 
 def listen(site: Site, server: Server) -> Iterable[Offer]:
@@ -145,6 +150,16 @@ def pause_fault(daemon: Daemon) -> Fault:
     pause, resume = (signal(name, "main", daemon.unit) for name in ("USR1", "USR2"))
     text = "PAUSE, and no RESUME: queries wait"
     return Fault("pgbouncer", "pause", daemon.server, text, pause, daemon.unless_gone(resume), daemon.runs, safe=True)
+
+
+@lru_cache(maxsize=256)
+def scram_verifier(password: str, salt: bytes) -> str:
+    """Returns a SCRAM-SHA-256 verifier as PostgreSQL and PgBouncer store it."""
+    salted = hashlib.pbkdf2_hmac("sha256", password.encode(), salt, ITERATIONS)
+    client = hashlib.sha256(hmac.digest(salted, b"Client Key", "sha256")).digest()
+    server = hmac.digest(salted, b"Server Key", "sha256")
+    parts = [base64.b64encode(part).decode() for part in (salt, client, server)]
+    return f"SCRAM-SHA-256${ITERATIONS}:{parts[0]}${parts[1]}:{parts[2]}"
 
 
 COMPONENT = Component(

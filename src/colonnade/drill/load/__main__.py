@@ -16,6 +16,7 @@ import signal
 import sys
 from collections.abc import Callable
 from itertools import count
+from queue import SimpleQueue
 from threading import Thread
 
 import uvloop
@@ -25,7 +26,6 @@ from colonnade.drill.load.headroom import require_descriptors
 from colonnade.drill.load.load import Load
 from colonnade.drill.load.priority import raise_priority
 from colonnade.drill.load.wire import operation_line, read_load, summary_line
-from colonnade.drill.load.writer import Writer
 from colonnade.errors import UserError
 
 # OPEN_MAX of macOS, which refuses more although its hard limit is infinite.
@@ -97,6 +97,44 @@ async def _write_summaries(generator: Generator, writer: Writer) -> None:
             writer.add(summary_line(generator.summary))
         writer.flush()
         await asyncio.sleep(FLUSH)
+
+
+class Writer:
+    """Lines are collected by `add`, handed over by `flush`, and written by a thread of its own."""
+
+    def __init__(self, descriptor: int, broken: Callable[[], None]) -> None:
+        """Starts the writing thread. It calls `broken` when the reader has gone."""
+        self._descriptor = descriptor
+        self._broken = broken
+        self._lines: list[bytes] = []
+        self._queue: SimpleQueue[bytes] = SimpleQueue()
+        self._thread = Thread(target=self._write, name="writer", daemon=True)
+        self._thread.start()
+
+    def add(self, line: bytes) -> None:
+        self._lines.append(line)
+
+    def flush(self) -> None:
+        """Hands the collected lines to the writing thread."""
+        if self._lines:
+            self._queue.put(b"".join(self._lines))
+            self._lines.clear()
+
+    def close(self) -> None:
+        """Returns once everything is written."""
+        self.flush()
+        self._queue.put(b"")
+        self._thread.join()
+
+    def _write(self) -> None:
+        """Writes what the queue brings, until its end or until the reader has gone."""
+        while data := self._queue.get():
+            try:
+                while data:
+                    data = data[os.write(self._descriptor, data) :]
+            except OSError:
+                self._broken()
+                return
 
 
 if __name__ == "__main__":

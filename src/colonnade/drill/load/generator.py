@@ -3,20 +3,21 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterator
-from itertools import chain, takewhile
+import heapq
+from collections.abc import Callable, Iterable, Iterator
+from itertools import accumulate, chain, count, repeat, takewhile
 from math import ceil
+from random import Random
 from time import monotonic
-from typing import Any
+from typing import Any, Literal, NamedTuple
 
 from colonnade.drill.history import Operation
 from colonnade.drill.load.clients import Clients
 from colonnade.drill.load.http.exchange import Clock
 from colonnade.drill.load.http.keep_alive import KeptPool
 from colonnade.drill.load.lateness import Delays, Lateness, Summary
-from colonnade.drill.load.load import Load
+from colonnade.drill.load.load import Load, Stream
 from colonnade.drill.load.route import Sink
-from colonnade.drill.load.timetable import Due, timetable
 
 # Connections opened before the first request is due: as many as answers of this many seconds keep busy.
 USUAL_ANSWER = 0.02
@@ -30,6 +31,7 @@ END = -1
 BURST = 64
 # libuv's timers count milliseconds.
 TICK = 0.001
+Arrivals = Literal["constant", "jitter", "exponential"]
 
 
 class Pacer:
@@ -162,3 +164,30 @@ class Generator:
             exchange.abort()
         for route in self._crew.all:
             route.pool.close()
+
+
+class Due(NamedTuple):
+    """The `number`th request of a stream, counted from 0. `offset` is in seconds since the load began."""
+
+    offset: float
+    stream: int
+    number: int
+
+
+def offsets(rate: float, arrivals: Arrivals, random: Random) -> Iterator[float]:
+    """Returns the endless, ascending times of a stream's requests, in seconds since the beginning."""
+    if arrivals == "constant":
+        return (number / rate for number in count())
+    if arrivals == "jitter":
+        return ((number + random.random()) / rate for number in count())
+    return accumulate(random.expovariate(mean_rate) for mean_rate in repeat(rate))
+
+
+def timetable(streams: Iterable[Stream], seed: int) -> Iterator[Due]:
+    """Merges all streams' requests in the order in which they are due. The same seed gives the same times."""
+    return heapq.merge(*(_stream_timetable(index, stream, seed) for index, stream in enumerate(streams)))
+
+
+def _stream_timetable(index: int, stream: Stream, seed: int) -> Iterator[Due]:
+    times = offsets(stream.rate, stream.arrivals, Random(f"{seed}/{index}"))  # noqa: S311  no secret follows from it
+    return (Due(offset, index, number) for number, offset in enumerate(times))

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+import json
 from functools import partial
 from pathlib import Path
 from time import perf_counter
 
+from colonnade.components.nftables.api import NftablesOptions
 from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.model.site import Role
+from colonnade.model.site import Role, Site
 from colonnade.operations.caches import EMPTIED, empty_cache
 from colonnade.operations.database_servers import find_primary, find_replica
 from colonnade.operations.deploy.releases import Releases
@@ -16,7 +18,6 @@ from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.dumps.ask_database import old_database
 from colonnade.operations.dumps.dump_export import export
 from colonnade.operations.dumps.dump_import import Import, plan_import
-from colonnade.operations.dumps.firewall import with_firewall_hint
 from colonnade.operations.dumps.follow import copied, finish, follow
 from colonnade.operations.dumps.follow_checks import left_behind, require_followable
 from colonnade.operations.dumps.room import room_of
@@ -24,6 +25,9 @@ from colonnade.operations.dumps.sources import Source
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.session import Session
 from colonnade.remote.fleet import Fleet, open_fleet
+
+# What libpq says of the firewall's refusal, for IPv4 and for IPv6.
+REFUSALS = ("failed: No route to host", "failed: Permission denied")
 
 
 async def import_database(session: Session, app: App, source: Source, *, yes: bool = False) -> float:
@@ -112,3 +116,17 @@ async def _migrate(session: Session, fleet: Fleet, app: App) -> None:
     servers = AppServers(session.layout(), fleet, app)
     if servers.apps and (await servers.survey()).live:
         await Releases(servers, session.visitor_cas, session.log).migrate()
+
+
+def with_firewall_hint(error: UserError, site: Site, source: Source) -> UserError:
+    """Returns an error that names the line for the spec, if the firewall may be the cause. Otherwise the same error."""
+    port = dict(source.variables).get("PGPORT")
+    if not port or not any(refusal in error.detail for refusal in REFUSALS):
+        return error
+    egress, rule = site.option(NftablesOptions).egress, f"{port}/tcp"
+    if rule in egress:
+        hint = "colonnade apply, if egress in [firewall] is new; otherwise check the address and the firewall there"
+        return UserError(error.where, "cannot be reached; nothing was changed", hint, detail=error.detail)
+    problem = f"the site's firewall lets no server connect to port {port} outside the site; nothing was changed"
+    hint = f"write egress = {json.dumps([*egress, rule])} in [firewall], then colonnade apply"
+    return UserError(error.where, problem, hint)

@@ -10,6 +10,7 @@ from colonnade.components.etcd import api as etcd
 from colonnade.components.patroni import api as patroni
 from colonnade.components.pgbackrest.api import STANZA
 from colonnade.components.shared.postgres.paths import AS_POSTGRES
+from colonnade.errors import UserError
 from colonnade.model.layout import Layout
 from colonnade.model.postgres import Postgres
 from colonnade.model.progress import Log, server_lines
@@ -20,16 +21,20 @@ from colonnade.model.step_programs import step_program
 from colonnade.onhost.lib.wal import format_position
 from colonnade.onhost.steps.new_etcd import NewCluster, make_new_cluster
 from colonnade.onhost.steps.replay_wal import Replay, replay_wal
-from colonnade.operations.recover.in_unit import UNIT, run_in_unit
 from colonnade.operations.recover.promotion import Promotion
 from colonnade.operations.recover.state import State
 from colonnade.operations.recover.survey import WITHOUT_ARCHIVE, fetch_script
 from colonnade.operations.sequences.stopped_database import advance_counters
 from colonnade.operations.sequences.targets import Former
+from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.waiting import waiting_for
+from colonnade.remote.waiting import Wait, waiting_for
 
 WORK = "/var/lib/postgresql/recover"
+UNIT = "colonnade-recover"
+JOURNAL = f"journalctl --quiet -I -u {UNIT} -o cat --no-pager"
+# Seconds without a line in the journal. A checkpoint after a long replay logs nothing.
+SILENCE = 900.0
 
 
 def hold_script(postgres: Postgres) -> str:
@@ -148,3 +153,20 @@ class Takeover:
         path = f"{patroni.ROOT}/dynamic.json"
         config = await self.fleet.remotes[server.name].require(f"cat {path}", f"{path} cannot be read")
         return keys_script(self.layout.site.name, server, promotion.survivor.system_id, config.decode())
+
+
+async def run_in_unit(remote: Remote, account: str, program: bytes, problem: str, hint: str) -> None:
+    """Runs a `step_program` to its end. Raises UserError if it fails or falls silent."""
+    name = remote.server.name
+    start = shell_script("operations/recover", "start-unit", UNIT=UNIT, ACCOUNT=account)
+    await remote.require(start, problem, stdin=program)
+    wait = Wait(SILENCE, 0.5)
+    while True:
+        answer = await remote.require(f"systemctl show -P SubState {UNIT}; {JOURNAL} -n 1 || true", problem)
+        state, _, line = answer.decode(errors="replace").strip().partition("\n")
+        if state == "exited":
+            await remote.require(f"systemctl stop {UNIT}", problem)
+            return
+        if state in ("failed", "dead") or not await wait.pause({name: line}):
+            detail = (await remote.run(f"{JOURNAL} -n 15; systemctl stop {UNIT}; systemctl reset-failed {UNIT}")).text
+            raise UserError(name, problem, hint, detail=detail)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import math
+import re
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace
@@ -12,9 +13,9 @@ from colonnade.components.app.api import migrate_unit
 from colonnade.errors import Exit, UserError
 from colonnade.model.progress import server_lines
 from colonnade.model.site import Server
-from colonnade.onhost.steps.migrate import MigrationState, run_migration
+from colonnade.onhost.lib.sizes import format_size
+from colonnade.onhost.steps.migrate import MOST_OUTPUT, MigrationState, run_migration
 from colonnade.onhost.steps.release import forget_migration, mark_migrated, write_intent
-from colonnade.operations.deploy.migrations.migration_output import MigrationOutput
 from colonnade.operations.deploy.migrations.migration_reports import (
     blocked_by,
     describe_failure,
@@ -31,6 +32,7 @@ from colonnade.remote.waiting import waiting_for
 
 # systemd ends it at the limit; then come the stops of the migration and of its guard, and the answer.
 AFTER_LIMIT = 30.0
+ESCAPES = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
 
 
 class MigrationUnseen(UserError):
@@ -177,3 +179,32 @@ class Migration:
         except UserError as error:
             problem, hint = f"{error.problem}; migrate may still run there", "deploy again: that waits for it"
             raise MigrationUnseen(error.where, problem, hint, detail=error.detail, exit_code=error.exit_code) from error
+
+
+@dataclass
+class MigrationOutput:
+    shown: int = 0
+    """Bytes of the migration's log that have arrived."""
+    _unfinished: str = ""
+
+    @property
+    def last_line(self) -> str:
+        """Returns the line that has no end yet, such as Django's `Applying shop.0002_price...`."""
+        return _visible(self._unfinished).strip()[:80]
+
+    def new_lines(self, answer: MigrationState) -> list[str]:
+        """Returns the lines that this answer completes."""
+        if not (output := answer.get("output")):
+            return []
+        self.shown, text = output["end"], self._unfinished + output["text"]
+        if output["left_out"]:
+            text = f"{self._unfinished}\n… {format_size(output['left_out'])} left out\n{output['text']}"
+        *lines, rest = (text if answer["running"] else f"{text}\n").split("\n")
+        self._unfinished = rest[-MOST_OUTPUT:]
+        return [line for line in map(_visible, lines) if line]
+
+
+def _visible(line: str) -> str:
+    """Returns what a terminal would leave of the line, without what would steer a terminal."""
+    redrawn = ESCAPES.sub("", line).rstrip().rpartition("\r")[2]
+    return "".join(filter(str.isprintable, redrawn.expandtabs()))
