@@ -322,7 +322,7 @@ AREAS = {
     "kernel": Area(
         Cost(5, 1.4),
         "lab/kernel",
-        "components/base/*slice components/shared/kernel_limits onhost/lib/slices onhost/lib/database_volume "
+        "components/base/__init__ components/shared/kernel_limits onhost/lib/slices onhost/lib/database_volume "
         "onhost/programs/patroni/volume components/patroni/programs/postgres apply/preflight/volumes",
     ),
     "limits": Area(
