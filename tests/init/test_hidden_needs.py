@@ -40,8 +40,7 @@ def with_variables(**variables: str) -> Files:
         ("NO_HTTPS", "review", with_variables(NO_HTTPS="true"), with_variables(NO_HTTPS="false")),
         ("RELAY", "failure", with_variables(RELAY="a.myprovider.com"), with_variables(RELAY="off")),
         ("CITY", "review", with_variables(CITY="\u201cRome\u201d"), with_variables(CITY="L\u2019Aquila")),
-        ("TAGS", "failure", flask("os.getenv('TAGS').split()"), flask("os.getenv('TAGS', '').split()")),
-        ("N", "failure", flask("int(os.getenv('N'))"), flask("os.getenv('N') and int(os.getenv('N'))")),
+        ("N", "failure", flask("os.environ['N']"), flask("if uses_n:\n  os.environ['N']")),
         ("MEDIA_URL", "exposure", PHOTOS | {"shop/views.py": "from auth import login_required"}, PHOTOS),
         (
             "sqlite3",
@@ -81,8 +80,8 @@ def test_the_parts_of_an_outside_url_are_not_the_sites(tmp_path: Path) -> None:
     assert result.app["env"]["STATS_DB_NAME"] == "visits"
 
 
-def test_a_default_behind_or_or_in_a_name(tmp_path: Path) -> None:
-    source = "PLACE = 'redis://localhost'\nos.getenv('LOCKS', PLACE)\nos.getenv('PAGES') or 'redis://localhost/1'"
+def test_a_default_as_an_argument_or_behind_or(tmp_path: Path) -> None:
+    source = "os.getenv('LOCKS', 'redis://localhost')\nos.getenv('PAGES') or 'redis://localhost/1'"
     result = initialised(tmp_path, flask(source))
     assert result.app["env"] == {"LOCKS": "${REDIS_URL}", "PAGES": "${REDIS_URL}"}
 

@@ -93,9 +93,6 @@ def test_an_app_without_a_static_folder_serves_its_own(tmp_path: Path) -> None:
     assert "static" not in initialised(tmp_path, files).app
 
 
-def test_a_variable_is_not_its_own_switch(tmp_path: Path) -> None:
-    source = f"{FLASK}if os.getenv('RELAY'):\n  relay = os.environ['RELAY']"
-    assert "only if" not in initialised(tmp_path, flask("", source)).text
 
 
 def test_a_volume_called_mod_may_have_data(tmp_path: Path) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 from pathlib import Path
 
 import pytest
@@ -43,7 +44,7 @@ def test_an_application_of_a_subclass(tmp_path: Path) -> None:
 
 
 def test_a_module_that_is_too_deep_for_python_is_skipped(tmp_path: Path) -> None:
-    assert initialised(tmp_path, {"app.py": FLASK, "table.py": "1+" * 100_000 + "1"}).app["wsgi"] == "app:app"
+    assert initialised(tmp_path, {"app.py": FLASK, "table.py": "1+" * 100_000 + "os.getenv('A')"}).app["wsgi"] == "app:app"
 
 
 @pytest.mark.parametrize(
@@ -67,3 +68,16 @@ def test_a_usual_tool_is_a_question_unless_the_project_declares_its_command(tmp_
 def test_a_large_project_shows_progress(tmp_path, capsys):
     initialised(tmp_path, {"app.py": FLASK} | {f"shop/part{number}.py": "" for number in range(300)})
     assert "reading Python files: 300 of 301\n" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("app", [{"app.py": FLASK}, django(MEDIA)], ids=["Flask", "Django"])
+def test_a_module_that_names_nothing_of_the_app_is_not_parsed(tmp_path, monkeypatch, app):
+    parsed, parse = [], ast.parse
+    monkeypatch.setattr(ast, "parse", lambda text, *rest, **named: parsed.append(text) or parse(text, *rest, **named))
+    initialised(tmp_path, app | {"prices.py": "def net(gross): return gross", "mail.py": "os.getenv('RELAY')"})
+    assert b"os.getenv('RELAY')" in parsed and b"def net(gross): return gross" not in parsed
+
+
+def test_a_module_with_variables_that_cannot_be_parsed_is_named(tmp_path):
+    notes = initialised(tmp_path, {"app.py": FLASK, "mail.py": "print os.getenv('RELAY')"}).notes
+    assert any("cannot parse mail.py" in note for note in notes)

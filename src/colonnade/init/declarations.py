@@ -95,8 +95,6 @@ class Variable:
     """The value; None if the project has no value, or computes it."""
     required: bool = True
     """False if the app has a default. `value` is then that default."""
-    switch: str | None = None
-    """The variable that must be on for the app to read this variable. It is off by default."""
     is_confidential: bool = False
     """Whether the project keeps the value with its secrets, or in a private file."""
     is_example: bool = False

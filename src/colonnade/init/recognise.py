@@ -64,7 +64,6 @@ def recognise(
         listed = {entry.source for entry in app.draft.account.entries}
         unread = [file for file in project.files if file not in listed]
         translate(app.draft, [*list_unread(deployment, unread, private.hidden - listed)])
-        translate(app.draft, list(read_app.note_unparsed(root, modules)) if python else [])
     _refuse_garbled(app.draft, root)
     return app
 

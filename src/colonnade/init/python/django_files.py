@@ -178,7 +178,8 @@ def collected_folder(project: Path, settings: Settings, *, skips_collect: bool) 
 
 
 def _has_route_below(module: Module, url: str) -> bool:
-    for call in module.calls if ROUTES.search(module.text) else ():
+    may_name_url = b"MEDIA_URL" in module.text or url.lstrip("/").encode() in module.text
+    for call in module.calls if may_name_url and ROUTES.search(module.text) else ():
         name, route = name_of(call.func).rpartition(".")[2], argument(call, 0, "route")
         if name in ("path", "re_path", "url") and route:
             if "MEDIA_URL" in ast.unparse(route) or any(f"/{t.lstrip('^/')}".startswith(url) for t in texts_in(route)):

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
 
-from colonnade.init.declarations import Variable
+from colonnade.init.declarations import Note, Variable
 from colonnade.init.python.django_files import Settings, table_of
 from colonnade.init.python.settings_modules import SETTINGS
 from colonnade.init.python.sources import Module
@@ -26,10 +26,13 @@ OF_QUEUES = {"CELERY_BROKER_URL": "${REDIS_URL}", "BROKER_URL": "${REDIS_URL}"}
 
 def with_site_values(
     root: Path, modules: Iterable[Module], settings: Settings, *, are_replaced: bool
-) -> Iterator[Variable]:
+) -> Iterator[Variable | Note]:
     """Yields the variables that the project reads. With `are_replaced`, a default for REPLACED needs no value."""
     feeds = {name: path for path, value in _leaves(settings) if (name := variable_of(value))}
     for variable in variables(root, modules):
+        if isinstance(variable, Note):
+            yield variable
+            continue
         path = feeds.get(variable.name, "")
         is_needed = variable.required or not are_replaced
         site_value = OF_QUEUES.get(path) or (REPLACED.get(path, "") if is_needed else "")

@@ -6,7 +6,6 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from platform import python_version
 
 from colonnade.build.local_databases import local_database_note
 from colonnade.build.requirements import has_requirements
@@ -20,7 +19,7 @@ from colonnade.init.project.documents import as_table, read_document, read_text
 from colonnade.init.project.manifests import install_command
 from colonnade.init.python import django, web_app
 from colonnade.init.python.commands import for_release, read_start
-from colonnade.init.python.sources import DEVELOPERS, Module, nearest_files
+from colonnade.init.python.sources import DEVELOPERS, Module
 from colonnade.init.python.variables import variables
 
 STARTS_PYTHON = re.compile(r"(?m)^web:.*\b(?:python3?|gunicorn|uvicorn|waitress-serve)\b")
@@ -116,13 +115,6 @@ def _read_of_any_app(app: PythonApp, root: Path) -> Iterator[Declaration]:
         yield Note(f"{FAILS_ONCE}: give SQLAlchemy's engine pool_pre_ping=True")
     if match := re.search(rb"(BackgroundScheduler|AsyncIOScheduler|APScheduler)\(", text):
         yield Note(f"each worker that starts {match[1].decode()} repeats its tasks: start it in a process with once")
-
-
-def note_unparsed(root: Path, parsed: Sequence[Module]) -> Iterator[Note]:
-    """Names a file that cannot be parsed. The Python that runs init may be older than the project's."""
-    paths = {module.path for module in parsed}
-    if path := next((path for path in nearest_files(root) if path not in paths), None):
-        yield Note(f"Python {python_version()} cannot parse {path.relative_to(root)}, so it is not read")
 
 
 def _read_front_end(deployment: Deployment, path: str) -> Iterator[Declaration]:

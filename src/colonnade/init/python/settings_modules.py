@@ -33,7 +33,7 @@ def settings_module(module: Module | None) -> str | None:
 def settings_beside(entry: Module, modules: Iterable[Module]) -> str | None:
     """Finds the settings beside the entry point, for a project that does not set DJANGO_SETTINGS_MODULE."""
     package = f"{entry.name.rpartition('.')[0]}.settings"
-    names = {module.name for module in modules if module.tree.body}
+    names = {module.name for module in modules if module.name.startswith(package) and module.tree.body}
     candidates = (*(f"{package}.{name}" for name in PRODUCTION), package, f"{package}.base")
     return next((name for name in candidates if name in names), None)
 

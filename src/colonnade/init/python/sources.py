@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import re
 import warnings
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
@@ -16,20 +17,25 @@ from colonnade.spec.user_text import LARGEST
 
 DEVELOPERS = frozenset({"local", "dev", "develop", "development", "test", "testing", "ci", "fabfile", "tasks_local"})
 """The names of modules that are for development, and that no server loads."""
+IMPORT = re.compile(rb"(?m)^from (\w+)(?:\.| import )(\w+)")
 BATCH = 300
 """The number of files after which init reports its progress."""
 
 
 @dataclass(frozen=True)
 class Module:
-    """One file of Python."""
+    """One file of Python. A tree takes 50 times the memory of its text, so readers look at the text first."""
 
     name: str
     """The name by which Python imports the module from `folder`."""
     folder: Path
     path: Path
     text: bytes
-    tree: ast.Module
+
+    @cached_property
+    def tree(self) -> ast.Module:
+        """The module's statements; none if it cannot be parsed."""
+        return parse(self.text) or ast.Module([], [])
 
     @cached_property
     def nodes(self) -> tuple[ast.AST, ...]:
@@ -37,7 +43,7 @@ class Module:
 
     @cached_property
     def texts(self) -> tuple[str, ...]:
-        return tuple(n.value for n in self.nodes if isinstance(n, ast.Constant) and isinstance(n.value, str))
+        return texts_in(self.tree)
 
     @cached_property
     def calls(self) -> tuple[ast.Call, ...]:
@@ -49,20 +55,14 @@ class Module:
 
         Then `folder` is a package without `__init__.py`, and Python imports this module from the folder above.
         """
-        for node in self.tree.body:
-            if isinstance(node, ast.ImportFrom) and not node.level:
-                first, _, rest = (node.module or "").partition(".")
-                parts = [rest.partition(".")[0]] if rest else [alias.name for alias in node.names]
-                # A folder called flask is no reason to take `from flask import Flask` for an import from it.
-                if first == self.folder.name and any(map(self._is_beside, parts)):
-                    return True
-        return False
+        imports = (map(bytes.decode, names) for names in IMPORT.findall(self.text))
+        # A folder called flask is no reason to take `from flask import Flask` for an import from it.
+        return any(package == self.folder.name and self._is_beside(name) for package, name in imports)
 
     @property
     def configures_alembic(self) -> bool:
         """Returns whether this is Alembic's env.py, which runs migrations and may make the application for that."""
-        imports = (node for node in self.tree.body if isinstance(node, ast.ImportFrom) and node.module == "alembic")
-        return any(alias.name == "context" for node in imports for alias in node.names)
+        return b"from alembic import context" in self.text
 
     @property
     def is_command(self) -> bool:
@@ -79,11 +79,11 @@ class Module:
 
 
 def read_modules(root: Path, log: Log) -> tuple[Module, ...]:
-    """Parses a project's modules, nearest to the root first.
+    """Reads a project's modules, nearest to the root first.
 
     Tests, virtual environments and packages of others are left out.
     """
-    paths, modules = nearest_files(root), list[Module]()
+    paths, modules = nearest(python_files(root)), list[Module]()
     for start in range(0, len(paths), BATCH):
         if paths[BATCH:]:
             log(f"reading Python files: {start} of {len(paths)}")
@@ -92,20 +92,18 @@ def read_modules(root: Path, log: Log) -> tuple[Module, ...]:
     return tuple(named_from(m.folder.parent, m) if m.folder in packages else m for m in modules)
 
 
-def nearest_files(root: Path) -> list[Path]:
-    return nearest(python_files(root))
-
-
 def read_module(root: Path, path: Path) -> Module | None:
-    """Parses a module. Returns None for a file that is no Python of today, or nested too deeply for the parser."""
-    if hide(path):
-        return None
+    """Returns a module; None for a private file."""
     folder = import_root(root, path)
+    return None if hide(path) else Module(_name(folder, path), folder, path, read_file(path))
+
+
+def parse(text: bytes) -> ast.Module | None:
+    """Returns None for a text that is no Python of today, or nested too deeply for the parser."""
     try:
-        text = path.read_bytes()
         with warnings.catch_warnings(action="ignore"):
-            return Module(_name(folder, path), folder, path, text, ast.parse(text))
-    except (SyntaxError, ValueError, OSError, RecursionError, MemoryError):
+            return ast.parse(text)
+    except (SyntaxError, ValueError, RecursionError, MemoryError):
         return None
 
 

@@ -7,34 +7,54 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
+from platform import python_version
 
-from colonnade.init.declarations import Variable
-from colonnade.init.python.sources import Module, argument, name_of, text_of, texts_in
+from colonnade.init.declarations import Note, Variable
+from colonnade.init.python.sources import Module, argument, name_of, parse, text_of
 
 READERS = ("os.environ.get", "os.getenv", "environ.get", "getenv", "env.get")
 HELPER = re.compile(r"(^|[._])(get_?)?env(iron)?(_(var\w*|str|int|bool|list|or))?$|_env\.get$")
 """Matches a project's function that reads a variable, such as `get_from_env`."""
+MAY_READ = re.compile(rb"env[\w.]{0,20}[(\[]|config\(|BaseSettings")
+"""A module without this reads no variable, and need not be parsed."""
 
 
-MAY_READ = re.compile(rb"env|config|BaseSettings")
-"""A module without these words reads no variable, and its tree need not be searched."""
-
-
-def variables(root: Path, modules: Iterable[Module]) -> tuple[Variable, ...]:
-    """Returns each variable that the modules read, once. It is required if one place needs it."""
-    by_name = dict[str, Variable]()
+def variables(root: Path, modules: Iterable[Module]) -> list[Variable | Note]:
+    """Returns each variable that the modules read, once. It is required if one place always needs it."""
+    by_name, notes = dict[str, Variable](), list[Note]()
     for module in (module for module in modules if MAY_READ.search(module.text)):
-        source, switches = module.path.relative_to(root).as_posix(), _switches(module)
-        for node, variable in _of_module(module):
-            read = replace(variable, source=source, switch=switches.get(node))
-            if module.is_command and read.required:
-                read = replace(read, value=None, required=False)
-            by_name[read.name] = max(by_name.get(read.name, read), read, key=_need)
-    return tuple(by_name.values())
+        # Not `module.tree`, which would stay in memory.
+        source, tree = module.path.relative_to(root).as_posix(), parse(module.text)
+        if tree is None:
+            notes.append(Note(f"Python {python_version()} cannot parse {source}, so it is not read"))
+            continue
+        for variable in _in_tree(tree, is_conditional=module.is_command):
+            if variable.name not in by_name or variable.required > by_name[variable.name].required:
+                by_name[variable.name] = replace(variable, source=source)
+    return [*by_name.values(), *notes[:1]]
 
 
-def _need(variable: Variable) -> tuple[bool, bool]:
-    return variable.required and not variable.switch, variable.required
+def _in_tree(tree: ast.Module, *, is_conditional: bool) -> Iterator[Variable]:
+    """Yields the variables that a module reads. Below a condition none is required: `try` shows which are missing."""
+    nodes: list[tuple[ast.AST, bool]] = [(tree, is_conditional)]
+    for node, is_below in nodes:
+        for variable in _of_node(node):
+            yield replace(variable, required=False) if is_below else variable
+        is_branch = is_below or isinstance(node, ast.If | ast.IfExp | ast.Try)
+        nodes.extend((inner, is_branch) for inner in ast.iter_child_nodes(node))
+
+
+def _of_node(node: ast.AST) -> Iterator[Variable]:
+    match node:
+        # A WSGI request's `environ` is another one.
+        case ast.Subscript(owner, ast.Constant(str(name)), ast.Load()) if name_of(owner) == "os.environ":
+            yield Variable(name, "")
+        case ast.BoolOp(ast.Or(), [ast.Call() as call, *_, ast.Constant() as default]):
+            yield from (replace(variable, value=literal(default)) for variable in _of_call(call))
+        case ast.Call():
+            yield from _of_call(node)
+        case ast.ClassDef() if any(name_of(base).endswith("BaseSettings") for base in node.bases):
+            yield from _of_settings(node)
 
 
 def variable_of(node: ast.expr) -> str | None:
@@ -51,69 +71,9 @@ def variable_of(node: ast.expr) -> str | None:
     return None
 
 
-def _switches(module: Module) -> dict[ast.AST, str]:
-    """Returns the switch of each node below `if env.bool("NAME", False):`, also if a name holds that value."""
-    switches = dict[ast.AST, str]()
-    for node in (node for node in module.nodes if isinstance(node, ast.If)):
-        test = module.values.get(name_of(node.test), node.test)
-        switch = next(_of_call(test), None) if isinstance(test, ast.Call) else None
-        if isinstance(test, ast.Call) and switch and not switch.required:
-            default = argument(test, 1, "default")
-            if default is None or (isinstance(default, ast.Constant) and not default.value):
-                switches |= {inner: switch.name for statement in node.body for inner in ast.walk(statement)}
-    return switches
-
-
-def _of_module(module: Module) -> Iterator[tuple[ast.AST, Variable]]:
-    """Yields each environment variable that the module reads, with the node that reads it."""
-    optional = frozenset(_looked_for(module))
-    defaults, needed = _defaults(module), frozenset(_needed(module))
-    for node in module.nodes:
-        if isinstance(node, ast.Subscript):
-            # A WSGI request's `environ` is another one.
-            if name_of(node.value) == "os.environ" and isinstance(node.ctx, ast.Load) and text_of(node.slice):
-                name = str(text_of(node.slice))
-                yield node, Variable(name, "", required=name not in optional)
-        elif isinstance(node, ast.Call):
-            for variable in _of_call(node):
-                default = argument(node, 1, "default") or defaults.get(node)
-                value = literal(module.values.get(name_of(default), default))
-                required = variable.required or (default is None and node in needed)
-                yield node, replace(variable, value=value, required=required)
-        elif isinstance(node, ast.ClassDef) and any(name_of(base).endswith("BaseSettings") for base in node.bases):
-            yield from ((node, variable) for variable in _of_settings(node))
-
-
-def _defaults(module: Module) -> dict[ast.AST, ast.expr]:
-    """Returns the default of each expression like `os.getenv("NAME") or "default"`."""
-    choices = (node for node in module.nodes if isinstance(node, ast.BoolOp) and isinstance(node.op, ast.Or))
-    return {value: choice.values[-1] for choice in choices for value in choice.values[:-1]}
-
-
-def _needed(module: Module) -> Iterator[ast.AST]:
-    """Yields the expressions that fail for None, as in `os.getenv("NAME").split()`, unless a condition guards them."""
-    tested = set[str]()
-    for node in module.nodes:
-        match node:
-            case ast.If(test) | ast.IfExp(test) | ast.BoolOp(ast.And(), [test, *_]):
-                tested.update(texts_in(test))
-    for node in module.nodes:
-        match node:
-            case ast.Attribute(ast.Call() as call) | ast.Call(ast.Name("int" | "float"), [ast.Call() as call]):
-                if not tested.intersection(texts_in(call)):
-                    yield call
-
-
 def literal(node: ast.expr | None) -> str | None:
     """Returns a string, a number or a truth value as a variable would hold it."""
     return str(node.value) if isinstance(node, ast.Constant) and node.value is not None else None
-
-
-def _looked_for(module: Module) -> Iterator[str | None]:
-    """Yields the names in tests like `if "NAME" in os.environ`."""
-    for node in module.nodes:
-        if isinstance(node, ast.Compare) and name_of(node.comparators[0]) == "os.environ":
-            yield text_of(node.left)
 
 
 def _of_call(call: ast.Call) -> Iterator[Variable]:

@@ -11,7 +11,15 @@ from posixpath import normpath
 
 from colonnade.init import questions
 from colonnade.init.declarations import Declaration, Doubt, Key, NewFile, Note
-from colonnade.init.python.frameworks import KINDS, entry_point, framework, runs_when_imported, subclasses_in
+from colonnade.init.python.frameworks import (
+    CLASS_NAMES,
+    KINDS,
+    entry_point,
+    framework,
+    naming,
+    runs_when_imported,
+    subclasses_in,
+)
 from colonnade.init.python.sources import Module, argument, name_of, text_of
 
 MODULES = ("wsgi", "asgi", "main", "app", "application", "server", "run", "api", "__init__")
@@ -56,8 +64,11 @@ def find(modules: Sequence[Module]) -> list[Entry]:
     """Returns the project's applications, the most likely first."""
     modules = [module for module in modules if not module.configures_alembic]
     subclasses = subclasses_in(modules)
-    factories = {e.name: e for e in sorted(_factories(modules, subclasses), key=lambda entry: not entry.parameters)}
-    return sorted((*_variables(modules, factories, subclasses), *factories.values()), key=lambda entry: entry.rank)
+    makers = (*KINDS, *CLASS_NAMES, *subclasses)
+    functions = sorted(_factories(naming(modules, makers), subclasses), key=lambda entry: not entry.parameters)
+    factories = {entry.name: entry for entry in functions}
+    callers = naming(modules, (*makers, *(name.removesuffix("()") for name in factories)), r"=[\s(]*[\w.]*")
+    return sorted((*_variables(callers, factories, subclasses), *factories.values()), key=lambda entry: entry.rank)
 
 
 def folder_of(root: Path, entry: Entry) -> str:

@@ -106,8 +106,6 @@ def _copy(draft: Draft, entry: Entry, variable: Variable) -> None:
         entry.leave_out(SITE_SETS)
     elif name == REMAP_SIGTERM:
         entry.leave_out(LOSES_TASKS)
-    elif variable.switch:
-        entry.leave_out(NOT_SET if variable.switch == name else f"it is read only if {variable.switch} is on")
     elif variable.is_confidential or (is_secret(name, value) and variable.value != ""):
         draft.put(entry, "secrets", [name])
     elif IN_FILE.search(value):
@@ -135,7 +133,7 @@ def _question_for_development(name: str, value: str) -> questions.Question | Non
 def _review_default(draft: Draft, entry: Entry, variable: Variable) -> None:
     """Leaves a variable at its default, and asks if that default is for a developer's computer, or is a public key."""
     name = variable.name
-    if not variable.switch and (question := _question_for_development(name, variable.value or "")):
+    if question := _question_for_development(name, variable.value or ""):
         entry.ask(question)
     elif OWN_KEY.fullmatch(name) and "OAUTH" not in name:
         entry.ask(questions.no_secret(name, draft.keys.get("secrets", []), questions.Risk.REVIEW))
