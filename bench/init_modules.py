@@ -1,4 +1,4 @@
-"""Compares `init` of a project with 3,000 modules with the parsing of those files. Usage: python -m bench.init_modules"""
+"""Compares `init` of 3,000 modules with the parsing of those files. Usage: python -m bench.init_modules"""
 
 from __future__ import annotations
 

@@ -262,9 +262,8 @@ AREAS = {
     ),
     "builds": Area(
         Cost(9, 4.1),
-        _in("lab", "foreign_images written_image container_engines"),
-        "build/container build/build_ build/dockerignore "
-        "init/translate/python_image init/python/compiled_packages init/stacks/written_image",
+        _in("lab", "foreign_images container_engines"),
+        "build/container build/build_ build/dockerignore",
     ),
     "interruptions": Area(
         Cost(5, 1.2),

@@ -20,7 +20,6 @@ def test_the_spec_of_a_flask_app(tmp_path: Path, capsys: pytest.CaptureFixture[s
     folder.mkdir()
     (folder / "web.py").write_text(FLASK + "import os\nkey = os.environ['STRIPE_KEY']\n")
     (folder / "requirements.txt").write_text("flask\n")
-    (folder / "shop.sqlite3").write_bytes(b"SQLite format 3\0")
     init(folder / "colonnade.toml")
     site = load(folder / "colonnade.toml").site
     (app,) = site.apps
@@ -29,7 +28,6 @@ def test_the_spec_of_a_flask_app(tmp_path: Path, capsys: pytest.CaptureFixture[s
     said = capsys.readouterr().err.splitlines()
     assert said[0] == "found Flask: web:app"
     assert "note: secrets that only you have: colonnade secrets set STRIPE_KEY" in said
-    assert any(line.startswith("note: shop.sqlite3 is not shipped") for line in said)
 
 
 def test_django_gets_a_file_of_settings_which_is_never_overwritten(tmp_path: Path) -> None:

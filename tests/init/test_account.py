@@ -20,7 +20,7 @@ SEED = compose(fill={"build": ".", "command": "npm run seed"})
 DECLARED = {
     **compose(
         {
-            "environment": {"COLOUR": "red", "a.b": "c", "API_TOKEN": "t"},
+            "environment": {"COLOUR": "red", "API_TOKEN": "t"},
             "volumes": ["pics:/srv/pictures", "more:/srv/exports", ".:/srv"],
             "ports": ["80:3000", "9229:9229"],
             "made_up": "1",
@@ -36,7 +36,7 @@ DECLARED = {
     "compose.prod.yaml": "",
     "deploy/wiki.service": "",
 }
-NAMES = """COLOUR a.b API_TOKEN /srv/pictures /srv/exports /srv 3000 9229 web.made_up mailer SPEED
+NAMES = """COLOUR API_TOKEN /srv/pictures /srv/exports /srv 3000 9229 web.made_up mailer SPEED
     mailer.shm_size tool pg postgis broker Procfile app.json render.yaml compose.prod.yaml
     deploy/wiki.service Dockerfile compose.yaml"""
 
@@ -88,21 +88,23 @@ def test_no_does_not_settle_a_question_about_data(tmp_path: Path, monkeypatch: p
 
 
 @pytest.mark.parametrize(
-    ("web", "name"),
+    ("web", "key"),
     [
-        ({"environment": ["log.level=1"]}, "log.level"),
-        ({"environment": {"api.key": "x"}}, "api.key"),
-        ({"environment": {"A\nB": "x"}}, "A\nB"),
-        ({"command": "sh -c 'a\nb'"}, "web"),
-        ({"ports": ["99999"]}, "99999"),
-        ({"volumes": ["v:/my uploads"]}, "/my uploads"),
+        ({"environment": ["log.level=1"]}, "env"),
+        ({"environment": {"api.key": "x"}}, "secrets"),
+        ({"environment": {"A\nB": "x"}}, "env"),
+        ({"command": "sh -c 'a\nb'"}, "command"),
+        ({"ports": ["99999"]}, "port"),
+        ({"volumes": ["v:/my uploads"]}, "uploads"),
         ({"build": {"context": "nowhere", "target": "x"}}, "path"),
-        ({"build": {"dockerfile": "Missing"}}, "Missing"),
-        ({"build": {"args": {"a-b": "1"}}}, "ARG a-b"),
+        ({"build": {"dockerfile": "Missing"}}, "dockerfile"),
+        ({"build": {"args": {"a-b": "1"}}}, "build_args"),
     ],
 )
-def test_a_value_that_no_spec_takes_is_a_question(tmp_path: Path, web: dict[str, object], name: str) -> None:
-    assert name in initialised(tmp_path, compose(web)).risks
+def test_a_value_that_no_spec_takes_is_refused_with_its_line(tmp_path: Path, web: dict[str, object], key: str) -> None:
+    init(path := write(tmp_path, compose(web)))
+    with pytest.raises(UserError, match=rf"colonnade.toml:\d+:\d+: apps.web.{key}"):
+        load(path)
 
 
 def test_values_of_the_wrong_type_are_left_out(tmp_path: Path) -> None:

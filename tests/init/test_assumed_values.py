@@ -17,7 +17,6 @@ def image(lines: str) -> Files:
 
 CASES: list[tuple[str, str, Files, Files]] = [
     ("ADMIN_PWD", "exposure", image("ENV ADMIN_PWD=admin"), image("ENV ADMIN_NAME=admin")),
-    ("USE_HTTPS_ENABLED", "review", compose({"environment": ["USE_HTTPS_ENABLED=0"]}), NODE),
 ]
 
 
@@ -26,22 +25,10 @@ def test_it_is_asked_without_evidence(tmp_path: Path, name: str, risk: str, faul
     assert_only_faulty_is_asked(tmp_path, name, risk, faulty, sound)
 
 
-@pytest.mark.parametrize(
-    ("stated", "start"),
-    [
-        ("Host=db:5432;Username=a;Password=hush;Database=a;", "Host=${DATABASE_HOST};Port=${DATABASE_PORT};Username="),
-        ("host=db user=a password=hush dbname=a", "host=${DATABASE_HOST} port=${DATABASE_PORT} user="),
-    ],
-)
-def test_a_connection_string_gets_the_sites_values(tmp_path: Path, stated: str, start: str) -> None:
+@pytest.mark.parametrize("stated", ["Host=db;Username=a;Password=hush;", "host=db user=a password=hush dbname=a"])
+def test_a_connection_string_with_a_password_is_a_secret(tmp_path: Path, stated: str) -> None:
     result = initialised(tmp_path, compose({"environment": {"STORE": stated}}))
-    assert result.app["env"]["STORE"].startswith(start)
-    assert "hush" not in result.text
-
-
-def test_a_connection_string_of_another_party_is_a_secret(tmp_path: Path) -> None:
-    files = compose({"environment": {"STORE": "host=db.post.test user=a password=hush dbname=a"}})
-    assert initialised(tmp_path, files).app["secrets"] == ["STORE"]
+    assert result.app["secrets"] == ["STORE"] and "hush" not in result.text
 
 
 def test_variables_are_read_through_a_helper(tmp_path: Path) -> None:

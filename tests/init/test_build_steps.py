@@ -4,7 +4,6 @@ import json
 
 import pytest
 
-from colonnade.build import ignore
 from tests.init.projects import django, flask, initialised
 
 COLLECT = "python manage.py collectstatic --noinput"
@@ -20,40 +19,14 @@ def test_an_aptfile_gives_the_packages(tmp_path):
     assert "Aptfile pins ffmpeg=7:6.1, and the site installs Debian's version" in result.notes
 
 
-def test_post_compile_runs_after_collectstatic(tmp_path):
-    script = "#!/usr/bin/env bash\n# no npm here\npython manage.py compilemessages\n"
-    files = {"bin/post_compile": script, "Dockerfile": "FROM python\nRUN python manage.py compilemessages\n"}
-    app = initialised(tmp_path, django() | files).app
-    assert (app["collect"], app["packages"]) == (f"{COLLECT} && bash bin/post_compile", ["gettext"])
+@pytest.mark.parametrize("name", ["bin/pre_compile", "bin/post_compile"])
+def test_a_hook_of_the_buildpack_blocks_the_spec(tmp_path, name):
+    result = initialised(tmp_path, django() | {name: "python manage.py compilemessages"})
+    assert (result.app["collect"], result.risks[name]) == (COLLECT, "mismatch")
 
 
-def test_post_compile_needs_no_static_files(tmp_path):
-    app = initialised(tmp_path, flask("flask") | {"bin/post_compile": "flask assets build\n"}).app
-    assert (app["collect"], app.get("static")) == ("bash bin/post_compile", None)
-
-
-@pytest.mark.parametrize(
-    ("name", "script"),
-    [("bin/post_compile", "python manage.py migrate"), ("bin/post_compile", "npm ci"), ("bin/pre_compile", "true")],
-)
-def test_a_hook_that_collect_cannot_run_is_a_question(tmp_path, name, script):
-    result = initialised(tmp_path, django() | {name: script})
-    assert (result.app["collect"], result.risks[name]) == (COLLECT, "failure")
-
-
-@pytest.mark.parametrize("folder", ["", "src/"])
-def test_what_slugignore_names_is_not_shipped(tmp_path, folder):
-    slugignore = f"# large\n*.psd\n/{folder}fixtures\n/other/notes\n!keep.psd\n"
-    initialised(tmp_path, django(folder=folder) | {".slugignore": slugignore})
-    rules = ignore.rules(tmp_path / folder)
-    paths = ("art/logo.psd", "keep.psd", "fixtures", "wiki/fixtures", "notes")
-    assert [path for path in paths if ignore.ignored(rules, path, False)] == ["art/logo.psd", "keep.psd", "fixtures"]
-
-
-def test_an_ignore_file_of_the_project_is_not_overwritten(tmp_path):
-    result = initialised(tmp_path, django() | {".slugignore": "*.psd\ndocs\n", ".colonnadeignore": "docs\n"})
-    assert (tmp_path / ".colonnadeignore").read_text() == "docs\n"
-    assert "add these lines of .slugignore to .colonnadeignore: *.psd" in result.notes
+def test_slugignore_is_named(tmp_path):
+    assert ".slugignore has no effect" in initialised(tmp_path, django() | {".slugignore": "*.psd"}).notes[0]
 
 
 @pytest.mark.parametrize(
@@ -73,23 +46,6 @@ def test_an_ignore_file_of_the_project_is_not_overwritten(tmp_path):
 )
 def test_the_timeout_is_gunicorns(tmp_path, files, timeout):
     assert initialised(tmp_path, flask("flask") | files).app.get("timeout") == timeout
-
-
-@pytest.mark.parametrize(
-    ("files", "is_kept"),
-    [
-        ({"assets/staticfiles.json": "{}"}, True),
-        ({"assets/a.css": "", "app.json": '{"env": {"DISABLE_COLLECTSTATIC": "1"}}'}, True),
-        ({"assets/staticfiles.json": "{}", ".gitignore": "/assets/\n"}, False),
-        ({"assets/staticfiles.json": "{}", "assets/.gitignore": "*\n"}, False),
-        ({"assets/a.css": ""}, False),
-        ({"app.json": '{"env": {"DISABLE_COLLECTSTATIC": "1"}}'}, False),
-    ],
-)
-def test_collected_files_in_version_control_are_served_as_they_are(tmp_path, files, is_kept):
-    app = initialised(tmp_path, django('STATIC_ROOT = os.path.join(TOP, "assets")') | files).app
-    assert (app["static"], app.get("collect")) == (("assets", None) if is_kept else ("staticfiles", COLLECT))
-    assert f'_folder("STATIC_ROOT", "{app["static"]}")' in (tmp_path / "colonnade_settings.py").read_text()
 
 
 def test_a_variable_in_front_of_a_command_stays(tmp_path):

@@ -7,7 +7,6 @@ from colonnade.spec import load
 from tests.init.projects import FLASK, NODE, django, flask, initialised, write
 from tests.init.test_account import answer
 
-SITE = "--bind 0.0.0.0:$PORT --keep-alive 75 --forwarded-allow-ips '*'"
 SHOP = flask("flask\ngunicorn") | {"live.py": "from app import app as guarded"}
 
 
@@ -15,9 +14,8 @@ SHOP = flask("flask\ngunicorn") | {"live.py": "from app import app as guarded"}
     ("line", "keys"),
     [
         ("gunicorn --preload live:guarded -w4 --log-file - --threads=3", {"wsgi": "live:guarded", "concurrency": 3}),
+        ("gunicorn live:guarded -k uvicorn_worker.UvicornWorker -b :$PORT", {"asgi": "live:guarded"}),
         ("poetry run python -m uvicorn --factory live:make --port $PORT", {"asgi": "live:make()"}),
-        ("waitress-serve --port=$PORT live:guarded", {"wsgi": "live:guarded"}),
-        ("uwsgi --master --http-socket :$PORT --module live:guarded", {"wsgi": "live:guarded"}),
     ],
 )
 def test_a_line_that_is_understood_becomes_keys(tmp_path, line, keys):
@@ -51,10 +49,11 @@ def test_any_other_line_stays_whole(tmp_path, line):
         ({"Procfile": "web: bin/start-nginx gunicorn live:guarded"}, "web"),
         ({"Procfile": "web: flask --app live run"}, "web"),
         ({"Procfile": "web: PYTHONPATH=src gunicorn app:app"}, "web"),
-        ({"Procfile": "web: gunicorn app:app", ".profile": "echo $KEY >/app/key.json"}, ".profile"),
+        ({"Procfile": "web: gunicorn app:app", ".profile": "export MODE=live"}, ".profile"),
         ({"Procfile": "release: uv run -m manage migrate"}, "release"),
         ({"Procfile": "worker: bash work.sh", "work.sh": "exec poetry run celery worker"}, "worker"),
-        ({"supervisord.conf": "[program:tasks]\ncommand=/srv/shop/venv/bin/rq worker mail"}, "tasks"),
+        ({"Procfile": "worker: /srv/shop/venv/bin/rq worker mail"}, "worker"),
+        ({"Procfile": "web: uwsgi --module live:guarded"}, "web"),
         ({"app.py": f"{FLASK}LIVE = 'DYNO' in os.environ"}, "DYNO"),
     ],
 )
@@ -112,12 +111,13 @@ def test_a_worker_with_settings_of_its_own_is_asked(tmp_path):
     assert result.risks == {"tasks.settings": "mismatch"}
 
 
-def test_an_aptfile_gets_its_locales_and_goes_into_an_image_that_a_package_needs(tmp_path):
-    files = SHOP | {"Aptfile": "locales\nlanguage-pack-de", "Procfile": "web: gunicorn live:guarded --threads 6"}
-    assert initialised(tmp_path / "locales", files).app["packages"] == ["locales-all"]
-    app = initialised(tmp_path / "compiler", files | {"Aptfile": "libtiff-dev", "requirements.txt": "pyicu"}).app
-    assert app["command"] == f"gunicorn live:guarded {SITE} --threads 6"
-    assert "libtiff-dev" in (tmp_path / "compiler" / app["dockerfile"]).read_text()
+def test_an_aptfile_gets_its_locales(tmp_path):
+    assert initialised(tmp_path, SHOP | {"Aptfile": "locales\nlanguage-pack-de"}).app["packages"] == ["locales-all"]
+
+
+def test_a_line_stays_whole_beside_a_configuration_of_gunicorn(tmp_path):
+    files = SHOP | {"Procfile": "web: gunicorn app:app", "gunicorn.conf.py": "max_requests = 9"}
+    assert initialised(tmp_path, files).app["command"] == "gunicorn app:app"
 
 
 def test_defaults_for_a_developers_computer_are_asked(tmp_path):

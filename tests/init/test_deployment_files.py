@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 
 from colonnade.errors import UserError
-from colonnade.spec import load
 from tests.init.projects import FLASK, NODE, compose, django, initialised
 
 STAGES = "FROM node:24 AS dev\nFROM dev AS prod\nEXPOSE 3000\nFROM dev AS debug\nEXPOSE 9229\n"
@@ -85,14 +84,9 @@ def test_lists_of_processes(tmp_path: Path) -> None:
     files = {
         "etc/uwsgi.ini": "[uwsgi]\nattach-daemon = ./manage.py alerts\ncron = -5 -1 -1 -1 -1 ./tidy\n",
         "supervisord.conf": "[program:web]\ncommand=gunicorn a\n[program:index]\ncommand=python index.py\n",
-        "index.py": "",
     }
     result = initialised(tmp_path, django() | files)
-    assert {process.command for process in load(tmp_path / "colonnade.toml").site.apps[0].processes} == {
-        "./manage.py alerts",
-        "python index.py",
-    }
-    assert list(result.risks) == ["cron"]
+    assert ("processes" in result.app, result.risks) == (False, dict.fromkeys(files, "failure"))
 
 
 KAMAL = """
@@ -151,7 +145,7 @@ def test_rails(tmp_path: Path) -> None:
     app = result.app
     assert (app["writable"], app["uploads"], app["health"]) == (["log", "tmp"], {"path": "storage"}, "/alive")
     assert app["migrate"] == "./bin/rails db:migrate"
-    assert 'worker = "bundle exec sidekiq"' in result.text
+    assert result.risks["a worker for sidekiq"] == "failure"
     assert app["env"] == {"RAILS_ENV": "production", "SECRET_KEY_BASE": "${SECRET_KEY}"}
     assert result.risks["sqlite3"] == "data loss"
 
@@ -184,9 +178,8 @@ def test_a_dockerfile_that_builds_packages_is_not_the_app(tmp_path: Path) -> Non
     [
         (compose({"profiles": ["web"]}, mail={"build": ".", "command": "a", "profiles": ["mail"]}), "mail"),
         (NODE | {"compose.yaml": "services: {web: {image: upstream/wiki}}"}, "image"),
-        (django() | {"uwsgi.ini": "if-env = A\nattach-daemon = ./a\nendif =\n"}, "daemon"),
     ],
-    ids=["profiles for all", "an image beside a Dockerfile", "a condition"],
+    ids=["profiles for all", "an image beside a Dockerfile"],
 )
 def test_what_depends_on_how_the_project_is_started_is_open(tmp_path: Path, files: dict[str, str], name: str) -> None:
     result = initialised(tmp_path, files)

@@ -121,14 +121,10 @@ LINES = {
         ],
     ),
     "Aptfile": ("jq\n", ["{word}", ":repo:deb {word}"]),
-    ".profile": ("export A=1\n", ["export {WORD}=1", "{word}"]),
     "prod.env": ("A=1\n", ["{WORD}=1", "{WORD}=", '{WORD}="open', "A=2"]),
-    "uwsgi.ini": ("[uwsgi]\nmaster = true\n", ["{word} = 1", "attach-daemon = ./{word}", "cron = {word}"]),
-    "supervisord.conf": ("[program:mail]\ncommand=python mail.py\n", ["{word}=1", "[{word}]\na=1", "numprocs=6"]),
 }
 BESIDE = {
     "Aptfile": {"Procfile": f"web: {START}"},
-    ".profile": {"Procfile": f"web: {START}"},
     "prod.env": {"Dockerfile": DOCKERFILE, "compose.yaml": "services: {web: {build: ., env_file: prod.env}}"},
 }
 

@@ -12,7 +12,7 @@ from tests.init.projects import FLASK, NODE, compose, django, initialised
 RAILS = {"Gemfile": "gem 'rails'\n"}
 SCRIPT = {"Dockerfile": "FROM a\nEXPOSE 80\nCMD ./start.sh"}
 COMMAND = {"shop/management/commands/tidy.py": "import os\nos.environ['CDN_TOKEN']"}
-SUPERVISED = "[program:beat]\ncommand=sh -c 'celery -A app beat -s {}'"
+BEAT = "beat: sh -c 'celery -A app beat -s {}'"
 PHOTOS = django("MEDIA_ROOT = 'media'\nMEDIA_URL = '/media/'") | {"shop/models.py": "photo = models.ImageField()"}
 Files = dict[str, str]
 
@@ -36,10 +36,7 @@ def with_variables(**variables: str) -> Files:
             {"Dockerfile": "FROM a\nENTRYPOINT tini -- /serve", "Procfile": "worker: send"},
             {"Dockerfile": "FROM a\nENTRYPOINT tini --", "Procfile": "worker: send"},
         ),
-        ("RETURN_HTTPS", "review", with_variables(RETURN_HTTPS="false"), with_variables(RETURN_HTTPS="true")),
-        ("NO_HTTPS", "review", with_variables(NO_HTTPS="true"), with_variables(NO_HTTPS="false")),
         ("RELAY", "failure", with_variables(RELAY="a.myprovider.com"), with_variables(RELAY="off")),
-        ("CITY", "review", with_variables(CITY="\u201cRome\u201d"), with_variables(CITY="L\u2019Aquila")),
         ("N", "failure", flask("os.environ['N']"), flask("if uses_n:\n  os.environ['N']")),
         ("MEDIA_URL", "exposure", PHOTOS | {"shop/views.py": "from auth import login_required"}, PHOTOS),
         (
@@ -91,7 +88,7 @@ def test_the_checks_of_fly(tmp_path: Path) -> None:
 
 
 def test_beat_in_a_shell_runs_once(tmp_path: Path) -> None:
-    initialised(tmp_path, flask("") | {"supervisord.conf": SUPERVISED.format("/tmp/beat")})
+    initialised(tmp_path, flask("") | {"Procfile": BEAT.format("/tmp/beat")})
     (beat,) = load(tmp_path / "colonnade.toml").site.apps[0].processes
     assert beat.once and beat.command.startswith("sh -c")
 

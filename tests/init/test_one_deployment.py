@@ -144,8 +144,8 @@ def test_a_host_in_an_argument_of_the_build_is_a_question(tmp_path):
 
 
 def test_a_chosen_file_that_no_reader_takes_is_listed(tmp_path):
-    files = {"package.json": "{}", "Procfile": "web: node index.js", ".profile": "export A=1"}
-    assert initialised(tmp_path, files).state(".profile") == "left out"
+    files = {"package.json": "{}", "Procfile": "web: node index.js", "runtime.txt": "python-3.12"}
+    assert initialised(tmp_path, files).state("runtime.txt") == "left out"
 
 
 def test_a_proxy_that_compose_builds_is_replaced_by_the_site(tmp_path):

@@ -16,10 +16,6 @@ PAIRS: dict[str, tuple[Files, Files]] = {
         django() | {"wiki/settings.py": "from .dev import *", "wiki/dev.py": "ROOT_URLCONF = 1"},
         django(),
     ),
-    "HUEY": (
-        django("HUEY = {'filename': TOP / 'tasks.sqlite3'}"),
-        django("HUEY = {}\nDATABASES = {'default': {'NAME': TOP / 'db.sqlite3'}}"),
-    ),
 }
 
 
@@ -27,7 +23,7 @@ PAIRS: dict[str, tuple[Files, Files]] = {
 def test_only_the_project_that_states_it_is_asked(tmp_path: Path, name: str) -> None:
     stating, other = PAIRS[name]
     assert name in initialised(tmp_path / "stating", stating).risks
-    assert not {name, "DATABASES"} & initialised(tmp_path / "other", other).risks.keys()
+    assert name not in initialised(tmp_path / "other", other).risks
 
 
 def test_the_compose_file_of_browser_tests_is_not_the_deployment(tmp_path: Path) -> None:

@@ -62,12 +62,6 @@ def test_a_link_to_manage_py_leads_to_the_app(tmp_path: Path) -> None:
     assert initialised(tmp_path, django(folder="site/")).app["path"] == "site"
 
 
-def test_a_module_that_no_spec_takes_is_asked_and_the_spec_loads(tmp_path: Path) -> None:
-    files = {name.replace("wiki/", "my-wiki/"): text for name, text in django().items()} | {"my-wiki/__init__.py": ""}
-    result = initialised(tmp_path, files)
-    assert (result.app["wsgi"], result.risks["web"]) == ("unknown:app", "failure")
-
-
 def test_a_demo_counts_after_the_app(tmp_path: Path) -> None:
     files = {"demo.py": FLASK, "shop/__init__.py": "", "shop/web.py": FLASK}
     assert initialised(tmp_path, files).app["wsgi"] == "shop.web:app"
@@ -91,8 +85,6 @@ def test_the_stage_of_the_dockerfile_in_the_root_is_kept(tmp_path: Path) -> None
 def test_an_app_without_a_static_folder_serves_its_own(tmp_path: Path) -> None:
     files = {"app.py": "app = Flask('a', static_folder=None)", "static/a.css": ""}
     assert "static" not in initialised(tmp_path, files).app
-
-
 
 
 def test_a_volume_called_mod_may_have_data(tmp_path: Path) -> None:

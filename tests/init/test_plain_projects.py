@@ -25,7 +25,6 @@ def test_media_is_where_a_sum_of_texts_puts_it(tmp_path: Path) -> None:
 
 def test_the_arguments_of_a_factory_are_asked(tmp_path: Path) -> None:
     assert initialised(tmp_path, FACTORY).risks == {"create()": "failure"}
-    assert "app = create(mode=..., size=...)" in (tmp_path / "colonnade_app.py").read_text()
 
 
 def test_no_key_repeats_a_default(tmp_path: Path) -> None:

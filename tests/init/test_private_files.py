@@ -79,7 +79,7 @@ def test_the_mark_appears_nowhere(tmp_path, capsys, rule, app):
 
 
 @pytest.mark.parametrize(
-    "rule", [rule for rule in PROJECTS if rule not in ("supervisord.conf", "# env_file", "# references")]
+    "rule", [rule for rule in PROJECTS if rule not in ("supervisord.conf", ".profile", "# env_file", "# references")]
 )
 def test_the_mark_appears_if_git_does_not_ignore_the_file(tmp_path, capsys, rule):
     files = APPS["Flask"] | (PYTHON_IMAGE if "compose.yaml" in PROJECTS[rule] else {}) | PROJECTS[rule]

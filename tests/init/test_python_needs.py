@@ -44,17 +44,19 @@ def test_an_application_of_a_subclass(tmp_path: Path) -> None:
 
 
 def test_a_module_that_is_too_deep_for_python_is_skipped(tmp_path: Path) -> None:
-    assert initialised(tmp_path, {"app.py": FLASK, "table.py": "1+" * 100_000 + "os.getenv('A')"}).app["wsgi"] == "app:app"
+    assert (
+        initialised(tmp_path, {"app.py": FLASK, "table.py": "1+" * 100_000 + "os.getenv('A')"}).app["wsgi"] == "app:app"
+    )
 
 
 @pytest.mark.parametrize(
     ("files", "line"),
     [
-        (django() | {"requirements.txt": "celery[redis]"}, 'worker = "celery -A wiki worker --loglevel info"'),
-        (django() | {"requirements.txt": "django_rq==3"}, 'worker = "python manage.py rqworker default'),
-        ({"app.py": FLASK, "requirements.txt": "Flask-Migrate"}, 'migrate = "flask --app app:app db upgrade"'),
+        (django() | {"requirements.txt": "celery[redis]"}, 'worker = "COMMAND"'),
+        (django() | {"requirements.txt": "django_rq==3"}, 'worker = "COMMAND"'),
+        ({"app.py": FLASK, "requirements.txt": "Flask-Migrate"}, 'migrate = "COMMAND"'),
         ({"app.py": FLASK, "requirements.txt": "psycopg"}, 'migrate = "COMMAND"'),
-        (NODE | {"package.json": '{"dependencies": {"@prisma/client": "7"}}'}, 'migrate = "npx prisma migrate'),
+        (NODE | {"package.json": '{"dependencies": {"@prisma/client": "7"}}'}, 'migrate = "COMMAND"'),
     ],
 )
 def test_a_usual_tool_is_a_question_unless_the_project_declares_its_command(tmp_path, files, line):

@@ -1,7 +1,5 @@
 """`python`, from each file in which a project declares its version."""
 
-import json
-
 import pytest
 
 from tests.init.projects import django, flask, initialised
@@ -21,8 +19,6 @@ def requires(text):
         ({".python-version": "shop-venv\n"}, None),
         ({"runtime.txt": "python-3.11.9"}, "3.11"),
         ({"Pipfile": '[requires]\npython_version = "3.10"\n'}, "3.10"),
-        ({"Pipfile.lock": json.dumps({"_meta": {"requires": {"python_full_version": "3.11.2"}}})}, "3.11"),
-        ({"Pipfile.lock": "{"}, None),
         (requires(">=3.9"), None),
         (requires(">=3.14, <4.0"), "3.14"),
         (requires("==3.14.*"), "3.14"),
@@ -33,9 +29,6 @@ def requires(text):
         (requires(">=3.10") | {".python-version": "3.11"}, "3.11"),
         ({"pyproject.toml": '[tool.poetry.dependencies]\npython = "~3.11"\n'}, "3.11"),
         ({"pyproject.toml": '[tool.poetry.dependencies]\npython = "^3.11"\n'}, None),
-        ({"uv.lock": 'requires-python = "==3.12.*"\n'}, "3.12"),
-        ({"poetry.lock": '[metadata]\npython-versions = ">=3.9,<3.12"\n'}, "3.11"),
-        ({"pdm.lock": '[[metadata.targets]]\nrequires_python = "==3.12.*"\n'}, "3.12"),
     ],
 )
 def test_the_version_satisfies_the_project(tmp_path, files, version):
@@ -46,13 +39,13 @@ def test_the_version_satisfies_the_project(tmp_path, files, version):
 def test_a_pin_above_the_apps_folder_counts(tmp_path):
     result = initialised(tmp_path, django(folder="src/") | {".python-version": "3.12", "requirements.txt": "django"})
     assert 'python = "3.12"  # from .python-version' in result.text
-    assert not [note for note in result.notes if "no requirements" in note]
 
 
 @pytest.mark.parametrize(
     ("files", "version", "asked"),
     [
         ({"runtime.txt": "python-3.8.10"}, "3.10", "Python 3.8"),
+        (requires(">=3.7,<3.10"), "3.13", "Python >=3.7,<3.10"),
         (requires(">=3.12") | {".python-version": "3.11"}, "3.12", "Python 3.11"),
         ({"runtime.txt": "python-3.11.1", ".python-version": "3.12"}, "3.11", "Python 3.12"),
     ],

@@ -36,8 +36,8 @@ PAIRS: dict[str, tuple[str, Files, Files]] = {
     ),
     "/code": (
         "data loss",
-        compose({"build": "box", "volumes": ["./notes:/code"]}),
-        compose({"build": "box", "volumes": ["./box:/code"]}),
+        compose({"build": "box", "volumes": ["./notes:/code"]}) | {"box/Dockerfile": "FROM a"},
+        compose({"build": "box", "volumes": ["./box:/code"]}) | {"box/Dockerfile": "FROM a"},
     ),
 }
 
@@ -79,11 +79,6 @@ def test_an_example_of_a_compose_file_is_read(tmp_path: Path) -> None:
 def test_a_factory_with_parameters_counts_where_the_project_calls_it(tmp_path: Path) -> None:
     source = "def create(env):\n    app = Flask('shop')\n    return app\nsite = create(os.environ)"
     assert initialised(tmp_path, {"main.py": source}).app["wsgi"] == "main:site"
-
-
-@pytest.mark.parametrize("name", ["COOKIE_SECURE", "SECURE_COOKIES", "SESSION_COOKIE_SECURE"])
-def test_cookies_for_plain_http_are_asked(tmp_path: Path, name: str) -> None:
-    assert initialised(tmp_path, variable(name, "False")).risks[name] == "review"
 
 
 def test_rails_serves_its_assets(tmp_path: Path) -> None:

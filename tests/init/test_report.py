@@ -93,17 +93,18 @@ def test_prose_and_foreign_code_give_no_question(tmp_path):
 
 
 ARGUMENTS = {
-    **{"alias": "reports", "host": "shop.example.org", "version": "3.10", "needed": "`uv`"},
+    **{"host": "shop.example.org", "version": "3.10", "needed": "`uv`"},
     **dict.fromkeys(("command", "step", "value", "declared"), 'say "hi"'),
     **{"folder": "files", "url": "/files/", "variable": "COLOUR", "key": "processes.work", "secrets": ["OTHER"]},
     "secret": ACTIONS_SECRET,
-    **{"is_folder": True, "problem": "is empty", "rule": "", "risk": Risk.FAILURE, "module": "a.b", "call": "a(b=...)"},
+    **{"is_folder": True, "risk": Risk.FAILURE, "module": "a.b"},
 }
 QUESTIONS = {name: value for name, value in vars(questions).items() if isinstance(value, Question)} | {
     name: function(**{parameter: ARGUMENTS[parameter] for parameter in inspect.signature(function).parameters})
     for name, function in inspect.getmembers(questions, inspect.isfunction)
-    if function.__module__ == questions.__name__ and name[0] != "_"
+    if function.__annotations__.get("return") == "Question" and name[0] != "_"
 }
+QUESTIONS["factory"] = questions.factory("wsgi")
 QUESTIONS["job"] = questions.not_started("jobs.clock", "tick")
 
 
@@ -125,7 +126,7 @@ def test_the_line_can_be_pasted_where_the_question_says(tmp_path, question):
     if not table:
         compile(question.line, "settings.py", "exec")
         return
-    image = "" if question.line.startswith(("image ", "dockerfile ")) else 'dockerfile = "Dockerfile"\n'
+    image = "" if question.line.startswith(("image ", "dockerfile ", "wsgi ")) else 'dockerfile = "Dockerfile"\n'
     image = 'wsgi = "app:app"\n' if question.line.startswith(("packages ", "build ")) else image
     head = 'name = "shop"\ndomain = "a.example.com"\n[servers]\nall = { a = "203.0.113.2" }\n[apps.web]\npath = "."\n'
     header = "" if table[0] == "[apps.web]" else f"{table[0]}\n"

@@ -7,11 +7,9 @@ from pathlib import Path
 import pytest
 
 from tests.init.projects import (
-    FLASK,
     assert_only_faulty_is_asked,
     compose,
     django,
-    flask,
     image,
 )
 
@@ -43,14 +41,12 @@ PAIRS: list[tuple[str, str, Files, Files]] = [
         django(MEDIA, LOGIN) | {"wiki/clone.py": "clone(settings.MEDIA_ROOT)"},
         django(MEDIA, f"{LOGIN}static(settings.MEDIA_URL, document_root=settings.MEDIA_ROOT)"),
     ),
-    ("wsgi", "destructive", flask("", f"{FLASK}db.drop_all()"), flask("", f"{FLASK}def f(): db.drop_all()")),
     (
         "migration of ENTRYPOINT",
         "failure",
         image("COPY boot.sh /bin/begin\nENTRYPOINT begin") | {"boot.sh": "shop migrate"},
         image("COPY boot.sh /bin/other\nENTRYPOINT begin") | {"boot.sh": "shop migrate"},
     ),
-    ("ADMIN_USERS", "review", compose({"environment": {"ADMIN_USERS": "a"}}), compose({"environment": {"B": "a"}})),
     ("jobs", "failure", worker("sh -c 'npm run migrate && npm start'"), worker("npm run migrate")),
     (
         "/srv/shop",

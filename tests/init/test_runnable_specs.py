@@ -1,8 +1,6 @@
-"""`init` invents no value, and an app that needs an image gets a Dockerfile."""
+"""`init` invents no value, and an app of Node.js gets a Dockerfile."""
 
 import json
-import re
-import subprocess
 import tomllib
 
 import pytest
@@ -48,12 +46,12 @@ def test_no_place_below_public_uploads_is_suggested(tmp_path):
 
 
 def test_a_node_app_gets_a_dockerfile(tmp_path):
-    result = initialised(tmp_path, SERVER | {"package-lock.json": "{}", "Aptfile": "ffmpeg", ".slugignore": "*.psd"})
+    result = initialised(tmp_path, SERVER | {"package-lock.json": "{}", "Aptfile": "ffmpeg"})
     assert {"dockerfile", "asgi", "port", "packages"} & result.app.keys() == {"dockerfile"}
     lines = lines_of(tmp_path)
     assert {"FROM docker.io/library/node:22-slim", "RUN npm ci", 'CMD ["node", "server.js"]'} <= set(lines)
     assert lines[-5].endswith("--no-install-recommends ffmpeg")
-    assert {"**/.env", "**/node_modules", "**/*.psd"} <= set(lines_of(tmp_path, ".dockerignore"))
+    assert {"**/.env", "**/node_modules"} <= set(lines_of(tmp_path, ".dockerignore"))
 
 
 def test_the_procfile_starts_a_node_app(tmp_path):
@@ -73,38 +71,3 @@ def test_another_language_gets_no_entry_point_of_python(tmp_path, capsys, files)
     app = tomllib.loads(path.read_text())["apps"]["web"]
     assert (app["dockerfile"], app.get("asgi")) == ("Dockerfile", None)
     assert "needs a Dockerfile" in capsys.readouterr().err
-
-
-def test_a_package_that_needs_a_compiler_gets_a_dockerfile(tmp_path):
-    settings = 'INSTALLED_APPS = []\nos.environ["ADMIN_PATH"], os.environ["MAIL_TOKEN"]\n'
-    files = {"requirements.txt": "django\npython_ldap==3.4.4\n", ".python-version": "3.12", "Aptfile": "git"}
-    result = initialised(tmp_path, django(settings, folder="src/") | files)
-    assert not {"wsgi", "python", "packages", "collect"} & result.app.keys()
-    assert (result.app["path"], result.app["dockerfile"], result.app["static"]) == (".", "Dockerfile", "staticfiles")
-    assert result.app["command"].startswith("gunicorn wiki.wsgi:application --bind 0.0.0.0:$PORT")
-    assert result.risks == {"ADMIN_PATH": "failure"}
-    lines = lines_of(tmp_path)
-    assert lines[1] == "FROM docker.io/library/python:3.12-slim"
-    assert {"build-essential", "libldap-dev", "git"} <= set(lines[2].split())
-    assert {"RUN cd /app && pip install -r requirements.txt", "WORKDIR /app/src"} <= set(lines)
-    # The settings can be imported with the variables of the step that collects.
-    step = re.sub(r"manage\.py .*", "-c 'import colonnade_settings'", lines[-1].removeprefix("RUN "))
-    subprocess.run(["sh", "-c", step.replace("python", "python3")], cwd=tmp_path / "src", env={}, check=True)
-
-
-@pytest.mark.parametrize(
-    "requirements", ["psycopg2\nuwsgi\nmariadb-tools\n# mysqlclient", "--find-links w\nmysqlclient"]
-)
-def test_a_package_with_a_wheel_or_a_substitute_needs_no_image(tmp_path, requirements):
-    assert initialised(tmp_path, flask(requirements)).app["wsgi"] == "app:app"
-
-
-def test_a_dockerfile_for_development_is_not_overwritten(tmp_path):
-    files = flask("mysqlclient") | {"Dockerfile": "FROM python\nCMD flask run --reload"}
-    assert initialised(tmp_path, files).app["dockerfile"] == "colonnade.Dockerfile"
-
-
-def test_a_project_that_excludes_all_supported_pythons_gets_an_image(tmp_path):
-    project = '[project]\nname = "shop"\nrequires-python = ">=3.7,<3.10"\ndependencies = ["flask"]\n'
-    assert "python" not in initialised(tmp_path, flask("flask") | {"pyproject.toml": project}).app
-    assert lines_of(tmp_path)[1] == "FROM docker.io/library/python:3.9-slim"

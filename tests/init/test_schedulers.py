@@ -4,9 +4,7 @@ import json
 
 import pytest
 
-from colonnade.init.formats.cron import calendar_of
 from colonnade.spec import load
-from colonnade.spec.checks.schedules import check_schedule
 from tests.init.projects import FLASK, NODE, compose, django, flask, initialised
 
 KEPT = "--schedule ${COLONNADE_STATE:-/tmp}/celerybeat"
@@ -26,8 +24,6 @@ def single_commands(folder):
         ({"Procfile": "clock: python clock.py"}, "python clock.py"),
         ({"Procfile": "worker: celery -A wiki worker -EB -Q mail"}, f"celery -A wiki worker {KEPT} -EB -Q mail"),
         ({"Procfile": "ticks: celery -A worker beat"}, f"celery -A worker beat {KEPT}"),
-        ({"supervisord.conf": f"[program:ticks]\ncommand={BEAT}\nnumprocs=2"}, f"{BEAT} {KEPT}"),
-        ({"uwsgi.ini": f"[uwsgi]\nattach-daemon = {BEAT}"}, f"{BEAT} {KEPT}"),
         ({"fly.toml": f"[processes]\nticks = '{BEAT}'"}, f"{BEAT} {KEPT}"),
         (compose(ticks={"build": ".", "command": BEAT}), f"{BEAT} {KEPT}"),
     ],
@@ -71,29 +67,10 @@ def test_a_service_keeps_its_number_its_signal_and_its_time(tmp_path):
     assert app["processes"] == {"mail": {"command": "mail", "once": True, "stop_signal": "SIGQUIT", "drain": 90}}
 
 
-def test_dokkus_cron_is_a_job_and_herokus_scheduler_a_question(tmp_path):
+def test_dokkus_cron_and_herokus_scheduler_are_questions(tmp_path):
     document = {"cron": [{"command": "python bill.py", "schedule": "0 3 * * *"}], "addons": ["scheduler:standard"]}
     result = initialised(tmp_path, flask("flask") | {"app.json": json.dumps(document)})
-    assert result.app["jobs"] == {"cron_1": {"command": "python bill.py", "at": "*-*-* 03:00"}}
-    assert "does not run the jobs of scheduler:standard" in result.text
-
-
-@pytest.mark.parametrize(
-    ("schedule", "at"),
-    [
-        ("*/10 9-11 * * mon-wed,7", "Mon,Tue,Wed,Sun *-*-* 09,10,11:0/10"),
-        ("5 0 */2 JAN *", "*-01-1/2 00:05"),
-        ("@weekly", "Sun *-*-* 00:00"),
-    ],
-)
-def test_a_crontab_keeps_its_times(schedule, at):
-    assert calendar_of(schedule) == at
-    check_schedule(at)
-
-
-@pytest.mark.parametrize("schedule", ["0 0 1 * 1", "@reboot", "61 * * * *", "*/0 * * * *", ""])
-def test_a_crontab_without_an_equal_calendar_is_not_guessed(schedule):
-    assert calendar_of(schedule) is None
+    assert result.risks == {"scheduler:standard": "failure", "cron_1": "failure"}
 
 
 @pytest.mark.parametrize("call", ["create_engine(url%s)", "SQLAlchemy(app%s)"])

@@ -150,11 +150,6 @@ def test_a_pool_of_transactions_turns_server_side_cursors_off(tmp_path):
     assert effective(load(spec).site, "colonnade_settings")["DATABASES.default.DISABLE_SERVER_SIDE_CURSORS"] == "True"
 
 
-def test_a_second_database_in_sqlite_blocks_the_spec(tmp_path):
-    settings = 'DATABASES = {"default": {}, "votes": {"ENGINE": "django.db.backends.sqlite3", "NAME": "votes"}}\n'
-    assert initialised(tmp_path, django(settings)).risks["votes"] == "data loss"
-
-
 @pytest.mark.slow
 def test_a_key_under_another_name_is_djangos_key(tmp_path):
     site_of(tmp_path, 'SECRET_KEY = os.environ["SECRET"]\n')

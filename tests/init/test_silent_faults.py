@@ -18,7 +18,6 @@ QUESTIONS = {
     "ENTRYPOINT": ("failure", {"Dockerfile": 'FROM a\nENTRYPOINT ["/serve"]', "Procfile": "worker: send"}),
     "DB_TYPE": ("data loss", {"Dockerfile": "FROM a\nENV A=1 \\\n DB_TYPE=sqlite3"}),
     "sqlite3": ("data loss", RAILS | {"config/database.yml.sample": "production:\n  adapter: sqlite3"}),
-    "NO_SSL": ("review", compose({"environment": {"NO_SSL": "True"}})),
     "SENDER": ("failure", compose({"environment": {"SENDER": "a@example.com"}})),
     "/app/.env": ("failure", compose({"volumes": ["./.env:/app/.env"]})),
     "MEDIA_URL": ("exposure", django("MEDIA_ROOT = 'media'\nMEDIA_URL = '/media/'") | {"deals/models.py": DOCUMENTS}),
@@ -46,10 +45,9 @@ def test_phoenix_never_gets_the_short_key_of_the_site(tmp_path: Path) -> None:
     assert (app["secrets"], "SECRET_KEY_BASE" in app["env"]) == (["SECRET_KEY_BASE"], False)
 
 
-def test_a_file_of_a_secret_becomes_its_variable(tmp_path: Path) -> None:
-    variables = {"DB_HOST": "db", "DB_PASSWORD_FILE": "/run/secrets/a", "MAIL_LOGIN_FILE": "/run/secrets/b"}
-    app = initialised(tmp_path, compose({"environment": variables}, db={"image": "postgres"})).app
-    assert (app["env"]["DB_PASSWORD"], app["secrets"]) == ("${DATABASE_PASSWORD}", ["MAIL_LOGIN"])
+def test_a_file_of_a_secret_is_a_question(tmp_path: Path) -> None:
+    result = initialised(tmp_path, compose({"environment": {"MAIL_LOGIN_FILE": "/run/secrets/b"}}))
+    assert "env" not in result.app and 'secrets = ["MAIL_LOGIN"]' in result.text.partition("# open:")[2]
 
 
 def test_a_switch_is_no_address(tmp_path: Path) -> None:

@@ -80,7 +80,6 @@ PROJECTS = {
         {"site/shop.py": FLASK["shop.py"], "site/live.py": GUARD, "app.py": SHOP},
     ),
     "no framework": ("gunicorn plain", {"plain.py": PLAIN}),
-    "profile": ("gunicorn shop:app", FLASK | {".profile": "export MODE=live"}),
     "release": ("gunicorn shop:app\nrelease: sh release.sh", FLASK | STEPS),
     "asgi": ("gunicorn shop.asgi:application -k uvicorn_worker.UvicornWorker -e FILES=/live/", DJANGO),
     "settings": ("gunicorn shop.wsgi --env DJANGO_SETTINGS_MODULE=shop.hosted", HOSTED),

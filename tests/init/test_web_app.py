@@ -124,9 +124,6 @@ def test_what_runs_migrations_is_not_the_app(project: Project) -> None:
     assert project(db__env=env, shop__main=factory).keys["wsgi"].endswith("main:create_app()")
 
 
-RUN = 'python -c "from aiohttp import web; from main import {}; web.run_app({}, port=$PORT)"'
-
-
 @pytest.mark.parametrize(
     ("text", "framework", "key", "value"),
     [
@@ -135,13 +132,6 @@ RUN = 'python -c "from aiohttp import web; from main import {}; web.run_app({}, 
         ("import falcon\napp = falcon.App()\n", "Falcon", "wsgi", "main:app"),
         ("import falcon.asgi\napp = falcon.asgi.App()\n", "Falcon ASGI", "asgi", "main:app"),
         ("from falcon.asgi import App\ndef make():\n    return App()\n", "Falcon ASGI", "asgi", "main:make()"),
-        ("from aiohttp import web\napp = web.Application()\n", "aiohttp", "command", RUN.format("app", "app")),
-        (
-            "from aiohttp import web\nasync def make():\n    return web.Application()\n",
-            "aiohttp",
-            "command",
-            RUN.format("make", "make()"),
-        ),
     ],
 )
 def test_how_each_framework_is_served(tmp_path: Path, text: str, framework: str, key: str, value: str) -> None:
@@ -153,11 +143,6 @@ def test_how_each_framework_is_served(tmp_path: Path, text: str, framework: str,
 def test_an_application_of_another_package_is_none_of_these(tmp_path: Path) -> None:
     (tmp_path / "main.py").write_text("from tornado.web import Application\napp = Application()\n")
     assert recognise(tmp_path) is None
-
-
-def test_a_module_that_starts_a_server_when_imported(project: Project) -> None:
-    app = project(main="from aiohttp import web\napp = web.Application()\nweb.run_app(app)\n")
-    assert app.notes[0].startswith("main.py starts a server when imported")
 
 
 def test_a_procfile_for_development_starts_no_app_of_an_unknown_framework(tmp_path: Path) -> None:

@@ -22,7 +22,6 @@ from colonnade.init.project.manifests import OF_OTHERS
 from colonnade.init.recognise import Recognised, recognise
 from colonnade.init.translate.draft import Draft
 from colonnade.init.translate.spec_text import SERVERS, spec_text
-from colonnade.init.translate.valid_keys import drop_invalid
 from colonnade.spec import starter
 from colonnade.spec.server_list import read_server_list
 from colonnade.spec.suggested_roles import suggest
@@ -84,10 +83,8 @@ def init(
         _log_notes(server_notes)
         log(f"{notes[0]}\n{written}")
     else:
-        drop_invalid(app.draft, folder)
         if output == "text" and not yes and sys.stdin.isatty() and sys.stderr.isatty():
             _ask_dangerous(app.draft)
-            drop_invalid(app.draft, folder)
         notes = notes_of(app.draft)
         new_files = {path.parent / name: text for name, text in app.draft.files.items() if not (folder / name).exists()}
         needed = (f"wrote {file}: the app needs it on the site" for file in new_files)

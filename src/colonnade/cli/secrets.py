@@ -64,9 +64,9 @@ def import_(
     yes: YesOption = False,
 ) -> None:
     """Set secrets from a .env file or from `heroku config`, and print the names that the spec must list."""
-    # The readers of `init` take longer to load than other verbs of `secrets` take.
+    # These take longer to load than other verbs of `secrets` take.
     from colonnade.design.mail_ports import closed_mail_ports
-    from colonnade.init.formats.config_vars import read_values
+    from colonnade.spec.secrets.config_vars import read_values
 
     loaded = load(file, environment)
     values = read_values(*_read_source(source))

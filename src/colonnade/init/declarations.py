@@ -123,8 +123,6 @@ class Command:
     """The number of copies in the whole site."""
     stop_signal: str = ""
     stop_time: str = ""
-    at: str = ""
-    """The calendar expression of a scheduled command."""
     script: str = ""
     """The text of the project's scripts that the command starts."""
     lacks: str = ""

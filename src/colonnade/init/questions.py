@@ -41,10 +41,14 @@ class Question:
     line: str
 
 
+def toml_key(name: str) -> str:
+    return name if re.fullmatch(r"[\w-]+", name, re.ASCII) else json.dumps(name)
+
+
 def _for_key(risk: Risk, text: str, key: str, value: object) -> Question:
     """Returns a question whose line sets a key of the app, such as `port` or `env.DEBUG`."""
     table, _, name = key.partition(".") if "." in key else ("", "", key)
-    name = name if re.fullmatch(r"[\w-]+", name, re.ASCII) else json.dumps(name)
+    name = toml_key(name)
     if table == "jobs":
         line = f'{name} = {{ command = {json.dumps(value)}, at = "minutely" }}'
     else:
@@ -83,16 +87,6 @@ def database_in_file(variable: str, *, is_folder: bool) -> Question:
     return _for_key(Risk.DATA_LOSS, text, f"env.{variable}", "${DATABASE_URL}")
 
 
-def sqlite_alias(alias: str) -> Question:
-    text = "SQLite loses changes: the alias {name}. Is it unused on the site? If not, add to colonnade_settings.py"
-    return Question(Risk.DATA_LOSS, text, f"_use_site_database(DATABASES[{json.dumps(alias)}])")
-
-
-SETTING_WITH_SQLITE = Question(
-    Risk.DATA_LOSS,
-    "SQLite loses changes: {name}. Is it unused on the site? If not, use Valkey, as in colonnade_settings.py",
-    'HUEY = {"huey_class": "huey.RedisHuey", "url": os.environ["REDIS_URL"]}',
-)
 NO_MEDIA_ROOT = Question(
     Risk.DATA_LOSS,
     'files of models are lost without {name}. Are they kept elsewhere? If not, set uploads = "media", '
@@ -211,13 +205,6 @@ def further_database(variable: str, url: str) -> Question:
     return _for_key(Risk.FAILURE, text, f"env.{variable}", url)
 
 
-def invalid(key: str, rule: str, risk: Risk) -> Question:
-    """Returns the question about a value that the spec cannot take."""
-    examples = {"port": 8000, "secrets": ["NAME"], "writable": ["FOLDER"], "uploads": "FOLDER"}
-    text = f"the spec cannot take {{name}}: {rule}. Can the app do without it? If not, correct it"
-    return _for_key(risk, text, key, examples.get(key, "VALUE"))
-
-
 def no_value(variable: str, value: str = "VALUE") -> Question:
     text = "the site has no value for {name}. Does the app need one? Then set"
     return _for_key(Risk.FAILURE, text, f"env.{variable}", value)
@@ -265,6 +252,14 @@ def not_started(key: str, command: str) -> Question:
     return _for_key(Risk.FAILURE, text, key, command)
 
 
+PROGRAMS_NOT_RUN = _for_key(
+    Risk.FAILURE,
+    "the site does not start the programs of {name}. Does the app need them? Then set each",
+    "processes.worker",
+    "COMMAND",
+)
+
+
 def not_scheduled(command: str) -> Question:
     text = "the site does not run the jobs of {name}. Does the app need them? Then set each in [apps.web.jobs]"
     return Question(Risk.FAILURE, text, f'nightly = {{ command = {json.dumps(command)}, at = "*-*-* 03:00" }}')
@@ -275,14 +270,9 @@ def settings(module: str) -> Question:
     return Question(Risk.FAILURE, text, f"from {module.rpartition('.')[0] or 'settings'}.production import *")
 
 
-def factory(call: str) -> Question:
-    text = "{name} needs arguments. Which values are for production? Fill them in, in colonnade_app.py"
-    return Question(Risk.FAILURE, text, f"app = {call}")
-
-
-def copied(variable: str) -> Question:
-    text = "the value of {name} may not suit production. Is it right? If not, set"
-    return _for_key(Risk.REVIEW, text, f"env.{variable}", "VALUE")
+def factory(key: str) -> Question:
+    text = "{name} needs arguments. Can you write a module that calls it with those for production? Then name it"
+    return _for_key(Risk.FAILURE, text, key, "wsgi:app")
 
 
 def other_python(version: str) -> Question:
@@ -298,12 +288,12 @@ OTHER_PACKAGE = _for_key(
 )
 
 
-def hook(problem: str) -> Question:
-    """Returns the question about a hook that does not run."""
-    text = (
-        f"{{name}} does not run: {problem}. Does the app need its steps? Then put each into build, migrate or collect"
-    )
-    return _for_key(Risk.FAILURE, text, "build", "COMMAND")
+HOOK_NOT_RUN = _for_key(
+    Risk.MISMATCH,
+    "no deploy runs {name}. Can the app do without it? If not, put each step into build, migrate or collect",
+    "build",
+    "COMMAND",
+)
 
 
 SERVICE = Question(

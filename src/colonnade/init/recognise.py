@@ -17,7 +17,6 @@ from colonnade.init.project.deployment_files import deployment_files
 from colonnade.init.project.manifests import OF_OTHERS, OF_PYTHON, read_manifests
 from colonnade.init.project.private_files import hiding_private_files
 from colonnade.init.python import read_app
-from colonnade.init.python.compiled_packages import image_need
 from colonnade.init.python.python_version import read_python
 from colonnade.init.python.read_app import PythonApp
 from colonnade.init.python.sources import read_modules
@@ -26,7 +25,6 @@ from colonnade.init.stacks.build_variables import declared_arguments
 from colonnade.init.stacks.conventions import framework_folder, read_conventions
 from colonnade.init.stacks.packages import read_packages
 from colonnade.init.translate.draft import Draft
-from colonnade.init.translate.python_image import move_into_image
 from colonnade.init.translate.translate import translate
 from colonnade.model.progress import silent
 from colonnade.spec import user_text
@@ -97,15 +95,10 @@ def _in_own_image(
 def _from_python_source(
     deployment: Deployment, of_files: list[Declaration], python: PythonApp, app_servers: int
 ) -> Recognised:
-    """Returns a Python app that runs without an image, or in a new image if it needs a compiler or an old Python."""
+    """Returns a Python app that runs without an image."""
     root, path = deployment.root, read_app.release_folder(python, of_files)
-    version, of_version = read_python(deployment, path)
-    need = image_need(root, path, version)
-    declared = [*read_app.read_for_release(python, deployment, of_files), *of_version]
-    declared += [] if need else read_app.read_shipped_files(deployment, path)
+    declared = [*read_app.read_for_release(python, deployment, of_files), *read_python(deployment, path)]
     draft = _translated(path, False, app_servers, _with_needs(declared, root, path, python))
-    if need:
-        move_into_image(draft, deployment, need, is_django=bool(python.project))
     return Recognised(python.framework, deployment, draft)
 
 
@@ -125,7 +118,7 @@ def _with_needs(
     if web := web_command(declared):
         declared = [*declared, *review_start(web.name, web.source, f"{web.text}\n{web.script}")]
     manifests = read_manifests(root, folder, OF_PYTHON if python else OF_OTHERS)
-    return [*declared, *read_packages(manifests, declared, is_django=bool(python and python.project))]
+    return [*declared, *read_packages(manifests, declared)]
 
 
 def _translated(path: str, in_image: bool, app_servers: int, declarations: Sequence[Declaration]) -> Draft:

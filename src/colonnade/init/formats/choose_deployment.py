@@ -25,8 +25,6 @@ from colonnade.init.project.deployment_files import (
     KAMAL,
     OTHER_COMPOSE,
     PROCFILE,
-    SUPERVISORD,
-    UWSGI,
 )
 from colonnade.init.project.documents import as_command, as_table, as_text, read_document, read_text
 from colonnade.init.project.manifests import OF_PYTHON, is_of_other_language, manifest_paths
@@ -78,7 +76,7 @@ def _first_files(project: Project) -> list[str]:
         compose = [name for name in compose if not _is_for_development(project, name)]
     is_heroku_first = _starts_web(project) and any(_is_for_development(project, name) for name in compose[:1])
     middle = [*heroku, *compose] if is_heroku_first else [*compose, *heroku]
-    return [*platforms, *middle, *_production_dockerfiles(project), *_managers_files(project)[:1]]
+    return [*platforms, *middle, *_production_dockerfiles(project)]
 
 
 def _deployment(project: Project, name: str, *, is_wanted: bool) -> Deployment | None:
@@ -93,8 +91,6 @@ def _deployment(project: Project, name: str, *, is_wanted: bool) -> Deployment |
         return _of_compose(project, name)
     if re.fullmatch(DOCKERFILE, name):
         return _with_dockerfile(project, [], name)
-    if re.fullmatch(f"{UWSGI}|{SUPERVISORD}", name):
-        return Deployment(project.root, tuple(dict.fromkeys((name, *_managers_files(project)))))
     return None
 
 
@@ -205,7 +201,3 @@ def _builds_python_app(root: Path, dockerfile: PurePosixPath, python_folder: str
     is_above = PurePosixPath(python_folder).is_relative_to(dockerfile.parent)
     is_of_other = not is_above and any((root / dockerfile.parent).glob("*.py"))
     return not is_of_other and bool(FOR_PYTHON.search(read_text(root / dockerfile)))
-
-
-def _managers_files(project: Project) -> list[str]:
-    return [file for pattern in (UWSGI, SUPERVISORD) for file in project.matching(pattern)]

@@ -39,14 +39,6 @@ from colonnade.init.formats.roles import role_of
 from colonnade.init.formats.variable_files import read_variable_file
 from colonnade.init.project.documents import as_command
 
-NO_EFFECT = {
-    **dict.fromkeys(("version", "name", "container_name", "hostname", "labels", "image"), "it only names things"),
-    **dict.fromkeys(("depends_on", "links", "networks"), "the app reaches the site's services by its variables"),
-    **dict.fromkeys(("init", "tty", "stdin_open", "logging", "pull_policy", "develop"), "systemd runs the app"),
-    **dict.fromkeys(("restart", "healthcheck"), "the site checks and restarts the app by its own rules"),
-    "volumes": "only the folder of a volume counts",
-    "user": "each app has its own user",
-}
 NO_PLACE = {
     "privileged": "an app is never root",
     "cap_add": "an app has no capabilities",
@@ -71,8 +63,8 @@ def read_services(deployment: Deployment, source: str, python_folder: str | None
             yield from _read_worker(name, services, services[web], source)
         else:
             yield from _read_other_service(name, service, source)
-        yield from service.unused(source, NO_EFFECT | NO_PLACE, f"{name}.")
-    yield from Field(compose.other_keys).unused(source, NO_EFFECT)
+        yield from service.unused(source, f"{name}.")
+    yield from Field(compose.other_keys).unused(source)
 
 
 def _image_of(service: Field) -> str:
@@ -87,7 +79,6 @@ def _image_of(service: Field) -> str:
 
 def _read_other_service(name: str, service: Field, source: str) -> Iterator[Declaration]:
     """Yields a service that the site does not run."""
-    service.leave_out(f"the site does not run the service {name}")
     if re.match(r"(chown|chmod|mkdir) ", as_command(service["command"].value)):
         yield Unused("service", name, source, "it prepares a volume, which the site does itself")
         return
@@ -141,7 +132,6 @@ def _read_worker(name: str, services: dict[str, Field], web: Field, source: str)
             field.take_copy()
     command, entrypoint = service["command"].command(), service["entrypoint"].command()
     if service["profiles"] and not web["profiles"]:
-        service.leave_out(f"the site does not run the service {name}")
         yield Unused("process", name, source, "compose starts it only on request: it has profiles")
         return
     has_web_entrypoint = web["command"] and service["entrypoint"].value == web["entrypoint"].value

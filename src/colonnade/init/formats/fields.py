@@ -23,7 +23,6 @@ class Field:
     value: Any
     keys: Keys = ()
     _taken: set[Keys] = field(default_factory=set)
-    _reasons: dict[Keys, str] = field(default_factory=dict)
 
     def __getitem__(self, key: str) -> Field:
         return replace(self, value=as_table(self.value).get(key), keys=(*self.keys, key))
@@ -60,15 +59,10 @@ class Field:
         """Takes all of this field, because an equal field elsewhere has its entries already."""
         self._taken.update(leaf.keys for leaf in self._leaves())
 
-    def leave_out(self, reason: str) -> None:
-        """Gives the reason for all in this field that no reader takes."""
-        self._reasons[self.keys] = reason
-
-    def unused(self, source: str, reasons: Mapping[str, str], prefix: str = "") -> list[Unused]:
-        """Returns each value that the reader has not taken, by its name alone. `reasons` are by a key's name."""
+    def unused(self, source: str, prefix: str = "") -> list[Unused]:
+        """Returns each value that the reader has not taken, by its name alone."""
         rest = (leaf.keys for leaf in self._leaves() if leaf.keys and leaf.keys not in self._taken)
-        named = {f"{prefix}{_name(keys)}": self._reason(keys, reasons) for keys in rest}
-        return [Unused("setting", name, source, reason) for name, reason in named.items()]
+        return [Unused("setting", f"{prefix}{name}", source, UNKNOWN) for name in dict.fromkeys(map(_name, rest))]
 
     def _leaves(self) -> Iterator[Field]:
         inner = self.items() if isinstance(self.value, list) else list(self.table().values())
@@ -76,13 +70,6 @@ class Field:
             yield self
         for child in inner:
             yield from child._leaves()
-
-    def _reason(self, keys: Keys, reasons: Mapping[str, str]) -> str:
-        """Returns why a key is left out: the reason recorded for it or a parent, or else the one in `reasons`."""
-        for length in reversed(range(len(keys) + 1)):
-            if keys[:length] in self._reasons:
-                return self._reasons[keys[:length]]
-        return next((reasons[key] for key in keys if isinstance(key, str) and key in reasons), UNKNOWN)
 
 
 def _name(keys: Keys) -> str:

@@ -4,53 +4,32 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from pathlib import PurePosixPath
 
-from colonnade.build import ignore
 from colonnade.errors import UserError
 from colonnade.init import questions
 from colonnade.init.declarations import (
     Command,
     Declaration,
     Doubt,
-    FileRead,
     Key,
-    NewFile,
     Note,
     Service,
     Unused,
     Variable,
 )
-from colonnade.init.formats.cron import calendar_of
 from colonnade.init.formats.deployment import Deployment
 from colonnade.init.formats.dockerfile_syntax import start_words
 from colonnade.init.formats.fields import Field
 from colonnade.init.formats.start_commands import MIGRATION
-from colonnade.init.project.documents import as_command, as_table, as_text, read_document, read_text
-from colonnade.init.project.scripts import without_comments
-from colonnade.model.shell_commands import steps_of, words_of
+from colonnade.init.project.documents import as_command, as_table, as_text, read_document
 from colonnade.spec.tables.values import PACKAGE
 
 APTFILE, SLUGIGNORE, PROFILE = "Aptfile", ".slugignore", ".profile"
-PRE_COMPILE, POST_COMPILE = "bin/pre_compile", "bin/post_compile"
-NO_EFFECT = {
-    **dict.fromkeys(("name", "description", "keywords", "repository", "website", "logo"), "it describes the app"),
-    **dict.fromkeys(("image", "success_url"), "it is a name on that platform"),
-    **dict.fromkeys(("stack", "formation"), "the spec names the servers"),
-    "buildpacks": "colonnade builds the app",
-    "environments": "it is for review apps and tests",
-}
 ENDLESS = re.compile(
     r"(?i)work|queue|job|consum|listen|daemon|celery|dramatiq|huey|qcluster|sidekiq|horizon|process_tasks|\barq\b"
     r"|beat|clock|sched|crond|rq ?cron|supercronic|periodiq"
 )
 """A platform starts only `web` by itself, so a Procfile also has commands that are run by hand."""
-NOT_FOR_COLLECT = re.compile(
-    r"\b(?:manage\.py migrate|alembic upgrade|db upgrade|loaddata|createcachetable"
-    r"|npm|npx|yarn|pnpm|pip3? install|curl|wget|git clone)\b"
-)
-"""Steps that need the database, Node or the internet."""
-CONSTANT = re.compile(r"(?!(?:PYTHON)?PATH=)([A-Za-z_]\w*)=(?!~|/app\b)([^$`]*)")
 
 
 def numbered_lines(text: str) -> dict[int, str]:
@@ -89,7 +68,9 @@ def read_app_json(deployment: Deployment, source: str) -> Iterator[Declaration]:
         elif plan:
             yield Service(plan, source, plan)
     for number, task in enumerate(document["cron"].items(), 1):
-        yield _read_cron(f"cron_{number}", task, source)
+        yield Doubt(
+            "process", f"cron_{number}", source, questions.not_scheduled(task["command"].command() or "COMMAND")
+        )
     for name, field in document["env"].table().items():
         yield from _read_variable(name, field, source)
     for name, script in document["scripts"].table().items():
@@ -98,7 +79,7 @@ def read_app_json(deployment: Deployment, source: str) -> Iterator[Declaration]:
     for process in document["formation"].table().values():
         # The Procfile's reader has taken it.
         process["quantity"].text()
-    yield from document.unused(source, NO_EFFECT)
+    yield from document.unused(source)
 
 
 def _read_variable(name: str, field: Field, source: str) -> Iterator[Declaration]:
@@ -126,26 +107,14 @@ def _read_script(name: str, command: str, source: str) -> Iterator[Declaration]:
         yield Note(f"if an empty database needs `{command}`, add it to migrate for the first deploy")
 
 
-def _read_cron(name: str, task: Field, source: str) -> Declaration:
-    """Returns one of Dokku's scheduled tasks."""
-    command, at = task["command"].command(), calendar_of(task["schedule"].text())
-    if task["maintenance"].text() == "true":
-        return Unused("process", name, source, "it is switched off")
-    if command and at:
-        return Command(name, source, command, at=at)
-    return Doubt("process", name, source, questions.not_scheduled(command or "COMMAND"))
-
-
-def read_profile(deployment: Deployment) -> Iterator[Declaration]:
-    """Yields the variables of .profile, or a question if that script does more than export constants."""
-    steps = steps_of(deployment.text(PROFILE))
-    exports = [words_of(step.text) for step in steps]
-    constants = [match for words in exports for word in words[1:] if (match := CONSTANT.fullmatch(word))]
-    is_plain = all(step.operator in ";\n" for step in steps) and all(words[:1] == ["export"] for words in exports)
-    if is_plain and len(constants) == sum(len(words[1:]) for words in exports):
-        yield from (Variable(match[1], PROFILE, match[2]) for match in reversed(constants))
-    else:
+def read_scripts(deployment: Deployment) -> Iterator[Declaration]:
+    """Yields a question for each script that Heroku runs by itself, and a note on the files that it leaves out."""
+    if SLUGIGNORE in deployment.files:
+        yield Note(f"{SLUGIGNORE} has no effect: copy its lines to .colonnadeignore, or to .dockerignore for an image")
+    if PROFILE in deployment.files:
         yield Doubt("file", PROFILE, PROFILE, questions.PROFILE_NOT_RUN)
+    for file in (file for file in deployment.files if file.endswith("_compile")):
+        yield Doubt("build step", file, file, questions.HOOK_NOT_RUN)
 
 
 def read_aptfile(deployment: Deployment) -> Iterator[Declaration]:
@@ -161,46 +130,3 @@ def read_aptfile(deployment: Deployment) -> Iterator[Declaration]:
             yield Key("setting", word, APTFILE, "packages", [package])
             if name != word:
                 yield Note(f"{APTFILE} pins {word}, and the site installs Debian's version")
-
-
-def read_hooks(deployment: Deployment, folder: str) -> Iterator[Declaration]:
-    """Yields bin/post_compile as a step of `collect`. Heroku runs it with bash, after collectstatic."""
-    if PRE_COMPILE in deployment.files:
-        yield Doubt("build step", PRE_COMPILE, PRE_COMPILE, questions.hook("it precedes the packages"))
-    if POST_COMPILE not in deployment.files:
-        return
-    script = without_comments(deployment.text(POST_COMPILE))
-    if folder != ".":
-        yield Doubt("build step", POST_COMPILE, POST_COMPILE, questions.hook(f"it is outside of {folder}"))
-    elif step := NOT_FOR_COLLECT.search(script):
-        yield Doubt("build step", POST_COMPILE, POST_COMPILE, questions.hook(f"collect cannot run `{step[0]}`"))
-    else:
-        yield Key("build step", POST_COMPILE, POST_COMPILE, "collect", f"bash {POST_COMPILE}")
-        if "compilemessages" in script:
-            yield Key("setting", "gettext for compilemessages", POST_COMPILE, "packages", ["gettext"])
-
-
-def slug_patterns(deployment: Deployment, folder: str = ".") -> list[str]:
-    """Returns the patterns of .slugignore for an ignore file in `folder`. Heroku knows no pattern with `!`."""
-    patterns = [line for line in numbered_lines(deployment.text(SLUGIGNORE)).values() if line[0] != "!"]
-    if folder == ".":
-        return patterns
-    everywhere = [pattern for pattern in patterns if "/" not in pattern.rstrip("/").removeprefix("**/")]
-    below = (pattern.lstrip("/") for pattern in patterns if pattern.lstrip("/").startswith(f"{folder}/"))
-    return [*everywhere, *(rest for pattern in below if (rest := pattern.removeprefix(folder)) != "/")]
-
-
-def read_slugignore(deployment: Deployment, folder: str) -> Iterator[Declaration]:
-    """Yields the patterns of .slugignore as a .colonnadeignore, unless the project has that file."""
-    if SLUGIGNORE not in deployment.files:
-        return
-    file = str(PurePosixPath(folder, ignore.FILE))
-    present = read_text(deployment.root / file).splitlines()
-    missing = [pattern for pattern in slug_patterns(deployment, folder) if pattern not in present]
-    if missing and (deployment.root / file).exists():
-        yield Unused("file", SLUGIGNORE, SLUGIGNORE, f"{file} exists and is not overwritten")
-        yield Note(f"add these lines of {SLUGIGNORE} to {file}: {' '.join(missing)}")
-        return
-    yield FileRead(SLUGIGNORE, SLUGIGNORE)
-    if missing:
-        yield NewFile(file, "\n".join((f"# Files that are not shipped, from {SLUGIGNORE}.", *missing, "")))

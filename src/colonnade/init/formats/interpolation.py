@@ -3,16 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
-from io import StringIO
-
-from dotenv.parser import Binding, parse_stream
+from collections.abc import Mapping
 
 from colonnade.init.declarations import is_secret
+from colonnade.spec.secrets.config_vars import bindings, first_line
 
 REFERENCE = re.compile(r"\$(?:(\$)|([A-Za-z_]\w*)|\{(\w+)(:?[-+?])?)")
-BEGINNING = re.compile(r"\s*(?:export\s+)?[\w.-]+[ \t]*([=:])[ \t]*(['\"]?)")
-"""Of an assignment. Compose takes a colon too, and python-dotenv does not tell which quotes a value had."""
 HARMLESS = re.compile(r"(?!.*[A-Za-z0-9]{20})[\w.,:/ -]*")
 """A value that cannot be a token or a URL with a password."""
 Values = Mapping[str, str | None]
@@ -74,24 +70,8 @@ def malformed_lines(text: str) -> list[int]:
     return [first_line(binding) for binding, _ in bindings(text) if binding.error]
 
 
-def first_line(binding: Binding) -> int:
-    """Returns the number of the line in which an assignment begins. python-dotenv counts the empty lines before it."""
-    string, line = binding.original
-    return line + string[: -len(string.lstrip())].count("\n")
-
-
 def harmless(assigned: Mapping[str, str]) -> dict[str, str | None]:
     """Returns the values, with None for those that may be secret: they do not belong in a spec."""
     return {
         n: value if HARMLESS.fullmatch(value) and not is_secret(n, value) else None for n, value in assigned.items()
     }
-
-
-def bindings(text: str) -> Iterator[tuple[Binding, str]]:
-    """Yields each assignment with the quote of its value."""
-    for binding in parse_stream(StringIO(text)):
-        beginning = BEGINNING.match(binding.original.string)
-        if beginning and beginning[1] == ":":
-            line = binding.original.string.replace(":", "=", 1)
-            binding = next(parse_stream(StringIO(line)))._replace(original=binding.original)
-        yield binding, beginning[2] if beginning else ""

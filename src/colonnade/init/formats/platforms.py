@@ -14,16 +14,6 @@ from colonnade.init.formats.fields import Field
 from colonnade.init.formats.interpolation import Unresolved
 from colonnade.init.project.documents import as_text, read_document
 
-NO_EFFECT = {
-    **dict.fromkeys(("app", "service", "image", "aliases"), "it is a name on that platform"),
-    **dict.fromkeys(("primary_region", "vm", "ssh", "hosts"), "the spec names the servers"),
-    **dict.fromkeys(("auto_stop_machines", "auto_start_machines", "min_machines_running"), "workers always run"),
-    **dict.fromkeys(("force_https", "ssl", "host", "handlers", "ports", "protocol"), "load balancers serve the domain"),
-    **dict.fromkeys(
-        ("registry", "arch", "strategy", "processes", "buildpacks"), "colonnade builds and deploys the app"
-    ),
-    **dict.fromkeys(("kill_signal", "kill_timeout"), "it counts only for processes"),
-}
 SERVED = re.compile(r".*/(?:public|priv/static|wwwroot|client|dist)(/.+)")
 """Frameworks serve these folders at `/`, so the rest of the path is the URL."""
 
@@ -51,7 +41,7 @@ def read_fly(deployment: Deployment, source: str) -> Iterator[Declaration]:
     yield from (Volume(mount["destination"].text(), source) for mount in document["mounts"].items())
     yield from _variables(document["env"], source)
     yield Note("Fly keeps secrets outside of the project: add those of `fly secrets list` to secrets")
-    yield from document.unused(source, NO_EFFECT)
+    yield from document.unused(source)
 
 
 def read_kamal(deployment: Deployment, source: str) -> Iterator[Declaration]:
@@ -59,7 +49,6 @@ def read_kamal(deployment: Deployment, source: str) -> Iterator[Declaration]:
     document = Field(read_document(deployment.root / source))
     yield from _read_build(deployment, document["builder"], source)
     for name, accessory in document["accessories"].table().items():
-        accessory.leave_out(f"the site does not run the service {name}")
         yield Service(name, source, accessory["image"].text(), f"{document['service'].value}-{name}")
     primary = document["primary_role"].text() or "web"
     for name, role in document["servers"].table().items():
@@ -74,7 +63,7 @@ def read_kamal(deployment: Deployment, source: str) -> Iterator[Declaration]:
     env = document["env"]
     yield from _variables(env["clear"] or env, source)
     yield from (Variable(name.partition(":")[0], source, is_confidential=True) for name in env["secret"].texts())
-    yield from document.unused(source, NO_EFFECT)
+    yield from document.unused(source)
 
 
 def hashed_files(name: str, source: str, folder: str, url: str, *, has_others: bool = False) -> Iterator[Key]:

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from colonnade.init import questions
 from colonnade.init.declarations import Command, Declaration, Doubt, FileRead, Unused
-from colonnade.init.formats import compose, heroku, platforms, process_managers
+from colonnade.init.formats import compose, heroku, platforms
 from colonnade.init.formats.deployment import Deployment
 from colonnade.init.project.deployment_files import (
     COMPOSE,
@@ -17,8 +17,6 @@ from colonnade.init.project.deployment_files import (
     KAMAL,
     OTHER_COMPOSE,
     PROCFILE,
-    SUPERVISORD,
-    UWSGI,
 )
 from colonnade.init.project.documents import read_text
 from colonnade.init.project.scripts import script_of
@@ -28,12 +26,12 @@ READERS: dict[str, Callable[[Deployment, str], Iterable[Declaration]]] = {
     re.escape(FLY): platforms.read_fly,
     PROCFILE: heroku.read_procfile,
     r"app\.json": heroku.read_app_json,
-    UWSGI: process_managers.read_uwsgi,
-    SUPERVISORD: process_managers.read_supervisord,
 }
 """By the file's path. The Dockerfile and the files of buildpacks are read later, since all these count before them."""
 WITH_SCHEDULES = re.compile(r"cron|\.timer$|schedule\.rb")
-"""Running the app does not show what never starts."""
+"""By the file's name. Running the app does not show what never starts."""
+WITH_PROCESSES = re.compile(r"(?m)^\s*(\[program:|(mules?|spooler|(smart-)?attach-daemon2?|(unique-)?cron2?) *=)")
+"""By the text of a configuration of supervisord or uWSGI."""
 
 
 def read_files(deployment: Deployment, python_folder: str | None) -> Iterator[Declaration]:
@@ -65,6 +63,8 @@ def list_unread(deployment: Deployment, files: Iterable[str], private: Iterable[
             yield Unused("file", source, source, "its name says that it is for development")
         elif is_of_vercel or WITH_SCHEDULES.search(source):
             yield Doubt("file", source, source, questions.not_scheduled("COMMAND"))
+        elif not deployment.files and WITH_PROCESSES.search(read_text(deployment.root / source)):
+            yield Doubt("file", source, source, questions.PROGRAMS_NOT_RUN)
         elif deployment.files:
             yield Unused("file", source, source, f"it is not of the deployment with {deployment.files[0]}")
         else:

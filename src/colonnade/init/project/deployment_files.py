@@ -16,15 +16,14 @@ HEROKU = (PROCFILE, "app.json", *OF_BUILDPACKS)
 COMPOSE = r"(.*/)?(docker-)?compose[^/]*\.ya?ml(\.[\w.-]*(example|sample|template|dist))?"
 OTHER_COMPOSE = r"(.*/)?([^/]*[.-]compose\.ya?ml|(docker-)?compose/[^/]*\.ya?ml)"
 DOCKERFILE = r"(.*/)?([^/]*\.)?(?i:Docker|Container)file([.-](?!dockerignore)[^/]*)?"
-UWSGI = r"(.*/)?[^/]*wsgi[^/]*\.ini"
-SUPERVISORD = r"(.*/)?supervisord?[^/]*(/[^/]*)?\.(conf|ini)"
 UNREAD = (
     r"(.*/)?(Procfile[^/]*|fly[^/]*\.toml|config/deploy\.[^/]*(yml|rb)"
     r"|(heroku|render|app|spec|deployments?|Chart|kustomization|serverless)\.ya?ml"
     r"|(railway|nixpacks)\.(toml|json)|vercel\.json|ecosystem\.config\.c?js|crontab(\.\w+)?|[^/]*\.(cron|service|timer)"
-    r"|(crontabs|cron\.d)/[^/]*|config/schedule\.rb|nginx[^/]*\.conf|Caddyfile)"
+    r"|(crontabs|cron\.d)/[^/]*|config/schedule\.rb|nginx[^/]*\.conf|Caddyfile"
+    r"|[^/]*wsgi[^/]*\.ini|supervisord?[^/]*(/[^/]*)?\.(conf|ini))"
 )
-KNOWN = re.compile("|".join((*map(re.escape, HEROKU), COMPOSE, OTHER_COMPOSE, DOCKERFILE, UWSGI, SUPERVISORD, UNREAD)))
+KNOWN = re.compile("|".join((*map(re.escape, HEROKU), COMPOSE, OTHER_COMPOSE, DOCKERFILE, UNREAD)))
 FOR_DEVELOPERS = re.compile(
     r"(^|[./_-])(dev|development|local|test|tests|testing|ci|e2e|cypress|playwright|conftest|gitpod)([./_-]|$)"
 )

@@ -9,10 +9,9 @@ from dataclasses import replace
 from pathlib import Path
 
 from colonnade.init.declarations import Command, Declaration, Key, Unused
-from colonnade.init.formats.start_commands import read_timeout
+from colonnade.init.formats.start_commands import GUNICORN_TIMEOUT, HEARTBEAT, read_timeout, review_start
 from colonnade.init.project.documents import read_text
-from colonnade.init.python.server_options import ServerLine, gunicorn_options, read_server_line, uwsgi_options
-from colonnade.init.python.sources import read_module
+from colonnade.init.python.server_line import read_server_line
 from colonnade.model.shell_commands import required_programs
 
 PLAIN_LAUNCH = re.compile(
@@ -34,7 +33,7 @@ def for_release(root: Path, path: str, command: Command) -> Command:
     if re.match(r"(\w+=[\w./:-]* )+\w", text):
         # With an assignment in front, the shell would stay between the program and its signals.
         text = f"env {text}"
-    lacks = command.lacks or next(_lacked(root, text, command.script), "")
+    lacks = next(_lacked(root, text, command.script), "")
     if path != "." and not lacks:
         lacks = f"the project's folder, above {path}"
     return replace(command, text=text, lacks=lacks)
@@ -51,43 +50,31 @@ def _lacked(root: Path, text: str, script: str) -> Iterator[str]:
 
 def read_start(root: Path, web: Command) -> Iterator[Declaration]:
     """Yields `wsgi` or `asgi` if these keys lose nothing of the command, or else the whole command."""
-    line = read_server_line(web.text)
-    if line:
-        _add_configuration(line, root)
-    if line and line.program == "gunicorn" and (match := re.search(r"\d{1,9}", line.options.get("timeout", ""))):
-        is_heartbeat = bool(line.options.keys() & {"worker-class", "threads"})
-        yield from read_timeout(int(match[0]), web.source, is_heartbeat=is_heartbeat)
-    if line is None or line.untranslated or not _has_module(root, line.target.partition(":")[0]):
+    line, configuration = read_server_line(web.text), _gunicorn_configuration(root, web.text)
+    if (match := re.search(r"(?m)^timeout *= *(\d{1,9})", configuration)) and not GUNICORN_TIMEOUT.search(web.text):
+        yield from read_timeout(int(match[1]), web.source, is_heartbeat=bool(HEARTBEAT.search(configuration)))
+    if line is None or configuration or not _has_module(root, line.module):
         yield web
         if re.search(r"\b(gunicorn|uvicorn)\b", f"{web.text}\n{web.script}"):
             # As Heroku sets it. Without it, these servers take each request for plain HTTP.
             yield Key("setting", "trusted proxies", web.source, "env.FORWARDED_ALLOW_IPS", "*", is_default=True)
         return
-    yield Key("process", web.name, web.source, line.kind, line.target)
-    if line.kind == "wsgi" and (threads := line.number("threads")):
-        yield Key("setting", "threads", web.source, "concurrency", threads)
-    for option in line.replaced:
-        reason = "the site has its own addresses, processes, time limits and request logs"
-        yield Unused("setting", f"{line.program} --{option}", web.source, reason)
+    yield Key("process", web.name, web.source, line.kind, f"{line.module}:{line.name}")
+    yield from review_start(web.name, web.source, web.text)
+    if line.kind == "wsgi" and line.threads:
+        yield Key("setting", "threads", web.source, "concurrency", line.threads)
+    reason = "the site has its own addresses, processes, time limits and request logs"
+    yield from (Unused("setting", option, web.source, reason) for option in line.replaced)
 
 
 def _has_module(root: Path, module: str) -> bool:
     """Returns whether the project has the module. A package below src/ is installed."""
     file = module.replace(".", "/")
     paths = (root / below / f"{file}{end}" for below in (".", "src") for end in (".py", "/__init__.py"))
-    return bool(module) and any(map(os.path.isfile, paths))
+    return any(map(os.path.isfile, paths))
 
 
-def _add_configuration(line: ServerLine, root: Path) -> None:
-    """Adds the options of the server's file. gunicorn reads gunicorn.conf.py by default."""
-    names = {
-        "gunicorn": line.options.get("config", "gunicorn.conf.py"),
-        "uwsgi": line.options.get("ini") or "".join(line.arguments[:1]),
-    }
-    path = Path(os.path.normpath(root / names.get(line.program, "")))
-    if not (path.is_relative_to(root) and os.path.isfile(path)):  # noqa: PTH113 - also for a name that is too long
-        return
-    if line.program == "uwsgi":
-        line.add_configuration(uwsgi_options(read_text(path)))
-    elif module := read_module(root, path):
-        line.add_configuration(gunicorn_options(module.tree))
+def _gunicorn_configuration(root: Path, command: str) -> str:
+    """Returns the text of the file that gunicorn reads, which is gunicorn.conf.py by default."""
+    named = re.search(r" (?:-c|--config)[ =](\w[\w./-]{0,200})", command)
+    return read_text(root / (named[1] if named else "gunicorn.conf.py")) if "gunicorn" in command else ""

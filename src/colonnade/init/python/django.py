@@ -25,8 +25,8 @@ from colonnade.init.declarations import (
     variables_in,
     web_command,
 )
-from colonnade.init.python.django_files import STATIC_URL, Settings, collected_folder, read_databases, read_media
-from colonnade.init.python.django_settings import site_settings
+from colonnade.init.python.django_files import STATIC_URL, Settings, read_databases, read_media
+from colonnade.init.python.django_settings import STATIC, site_settings
 from colonnade.init.python.django_variables import with_site_values
 from colonnade.init.python.settings_modules import (
     OF_EVERY_PROJECT,
@@ -131,7 +131,7 @@ def read_for_release(
     if is_asgi:
         yield Key("setting", "requests under ASGI", source, "concurrency", ASGI_REQUESTS)
     yield from _review_settings(project, settings, module, is_stated=bool(named) or project.is_stated)
-    yield from _read_files(root, project, settings, module, path, "DISABLE_COLLECTSTATIC" in variables_in(declared))
+    yield from _read_files(root, project, settings, module, path)
     yield from read_databases(settings)
     yield from _read_admin_login(project, settings)
     yield from with_site_values(root, project.modules, settings, are_replaced=True)
@@ -179,31 +179,22 @@ def _review_settings(project: Project, settings: Settings, module: str, *, is_st
                 yield Doubt("setting", name, settings.path_of(worker), questions.settings_of_worker(name))
 
 
-def _read_files(
-    root: Path, project: Project, settings: Settings, module: str, path: str, skips_collect: bool
-) -> Iterator[Declaration]:
+def _read_files(root: Path, project: Project, settings: Settings, module: str, path: str) -> Iterator[Declaration]:
     """Yields the site's settings file, and the keys for the migration, the uploads and the static files."""
     source, manage = settings.path_of(project.manage or project.entry), project.manage_command(root / path)
     media = read_media(settings, project.modules)
-    collected = collected_folder(project.folder, settings, skips_collect=skips_collect)
-    static = (project.folder / collected).relative_to(root / path).as_posix() if collected else "staticfiles"
-    text = site_settings(module, settings, static, media.folder, None if settings.may_use_bucket else media.url)
+    text = site_settings(module, settings, media.folder, None if settings.may_use_bucket else media.url)
     yield NewFile(str(PurePosixPath(path, SITE_SETTINGS)), text)
     yield from media.declarations
     yield Key("build step", "migrate", source, "migrate", f"{manage} migrate --noinput", is_default=True)
     if "django.contrib.sites" in settings.texts:
         yield Note("django.contrib.sites begins with example.com in its links: set the domain in the admin")
-    if "node_modules" in settings.texts:
-        yield Note("node_modules is not shipped; if it has static files, add !node_modules/ to .colonnadeignore")
-    if settings.lacks_collectstatic and not collected:
+    if settings.lacks_collectstatic:
         yield Note("django.contrib.staticfiles is not installed, so nginx serves no static files")
         return
-    yield Key("setting", "STATIC_ROOT", source, "static", static)
+    yield Key("setting", "STATIC_ROOT", source, "static", STATIC)
     if settings.static_url != STATIC_URL:
         yield Key("setting", "STATIC_URL", settings.source("STATIC_URL"), "static_url", settings.static_url)
-    if collected:
-        yield Note(f"{static} has the collected static files, so a deploy does not run collectstatic")
-        return
     yield Key("build step", "collectstatic", source, "collect", f"{manage} collectstatic --noinput")
     if "COMPRESS_OFFLINE" in settings.values and settings.default("COMPRESS_OFFLINE") != "False":
         offline = "COMPRESS_OFFLINE"

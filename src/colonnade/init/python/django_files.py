@@ -6,14 +6,12 @@ import ast
 import re
 from collections.abc import Iterator
 from pathlib import Path
-from posixpath import normpath
 from typing import NamedTuple
 
 from colonnade.init import questions
 from colonnade.init.declarations import Declaration, Doubt, Key, Note, Unused
-from colonnade.init.project.private_files import is_private
 from colonnade.init.python.sources import Module, argument, name_of, text_of, texts_in
-from colonnade.init.python.uploads import path_of, uploads_folder
+from colonnade.init.python.uploads import uploads_folder
 from colonnade.init.python.variables import literal
 
 LOGIN = re.compile(rb"(login|permission|staff_member)_required|(Login|Permission)RequiredMixin|IsAuthenticated")
@@ -22,7 +20,6 @@ GUARDS = re.compile(rb"(?i)sendfile|x-accel-redirect|private_storage|protected_m
 ROUTES = re.compile(rb"(path|url|static)\(")
 URL_PATH = re.compile(r"/?[\w.~-]+(/[\w.~-]+)*/", re.ASCII)
 STATIC_URL = "/static/"
-SQLITE_FILE = re.compile(r"\w\.sqlite3?$")
 
 
 class Settings:
@@ -162,21 +159,6 @@ def _read_media_url(settings: Settings, modules: tuple[Module, ...], folder: str
         yield Key("setting", "documents", source, "access.documents", f"{url}documents")
 
 
-def collected_folder(project: Path, settings: Settings, *, skips_collect: bool) -> str | None:
-    """Returns STATIC_ROOT if the project keeps its collected files in version control.
-
-    Their sources may need other tools, so collectstatic would write a manifest without them.
-    """
-    name = normpath(path_of(settings.values.get("STATIC_ROOT")))
-    folder = project / name
-    if name[0] in "./" or not folder.is_dir() or not any(folder.glob("[!.]*")):
-        return None
-    manifest = folder / "staticfiles.json"
-    has_manifest = manifest.is_file()
-    is_kept = not is_private(manifest if has_manifest else next(folder.glob("[!.]*")))
-    return name if is_kept and (skips_collect or has_manifest) else None
-
-
 def _has_route_below(module: Module, url: str) -> bool:
     may_name_url = b"MEDIA_URL" in module.text or url.lstrip("/").encode() in module.text
     for call in module.calls if may_name_url and ROUTES.search(module.text) else ():
@@ -205,14 +187,6 @@ def read_databases(settings: Settings) -> Iterator[Declaration]:
     """Yields PostGIS, and the databases beside the default database, which the site replaces."""
     if settings.is_spatial:
         yield Key("extension", "postgis", settings.path_of(settings.chain[-1]), "database.extensions", ["postgis"])
-    for alias, database in settings.table("DATABASES").items():
-        source = settings.source("DATABASES")
-        if alias != "default" and any("sqlite" in text for text in texts_in(database)):
-            yield Doubt("database", alias, source, questions.sqlite_alias(alias))
-        elif alias != "default":
-            yield Unused("database", alias, source, "it keeps its own address, unless that is the default database's")
-            yield Note(f"the alias {alias} of DATABASES keeps its address, unless it is that of default")
-    for name, value in settings.values.items():
-        is_table = name.isupper() and name != "DATABASES" and isinstance(value, ast.Dict)
-        if is_table and any(map(SQLITE_FILE.search, texts_in(value))):
-            yield Doubt("setting", name, settings.source(name), questions.SETTING_WITH_SQLITE)
+    for alias in sorted(settings.table("DATABASES").keys() - {"default"}):
+        yield Unused("database", alias, settings.source("DATABASES"), "it keeps its own address")
+        yield Note(f"the alias {alias} of DATABASES keeps its address, unless it is that of default")

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from colonnade.init.python.django_files import Settings
 from colonnade.init.python.sources import name_of
 
+STATIC = "staticfiles"
 OTHER_ENGINES = ("sqlite", "spatialite", "mysql", "mssql", "oracle", "dummy")
 """Words in the name of an engine that is not for PostgreSQL. Other engines, such as django-tenants', are kept."""
 
@@ -123,17 +124,17 @@ WAGTAILADMIN_BASE_URL = _url("WAGTAILADMIN_BASE_URL", "https://" + os.environ["D
 """
 
 
-def site_settings(settings: str, own: Settings, static: str, uploads: str | None, url: str | None) -> str:
+def site_settings(settings: str, own: Settings, uploads: str | None, url: str | None) -> str:
     """Returns the site's settings file for a project whose settings are in the module `settings`.
 
-    `static` and `uploads` are the folders for static files and for files of visitors, who get those at `url`.
+    `uploads` is the folder for the files of visitors, who get those at `url`.
     """
     text = TEXT.format(
         settings=settings,
         other_engines=str(OTHER_ENGINES).replace("'", '"'),
         engine="django.contrib.gis.db.backends.postgis" if own.is_spatial else "django.db.backends.postgresql",
         own_key=f'os.environ.get("{own.key_variable}") or ' if own.key_variable else "",
-        static=static,
+        static=STATIC,
         static_url=own.static_url,
     )
     moved = ["STATIC_URL", "STATIC_ROOT"]

@@ -18,11 +18,9 @@ KINDS = {
     "Litestar": "asgi",
     "Quart": "asgi",
     "Starlette": "asgi",
-    "aiohttp": "command",
 }
 """The key of the spec that starts an app of each framework."""
 CLASSES = {
-    "aiohttp.web.Application": "aiohttp",
     "blacksheep.Application": "BlackSheep",
     "blacksheep.server.Application": "BlackSheep",
     "falcon.API": "Falcon",
@@ -54,17 +52,3 @@ def subclasses_in(modules: Iterable[Module]) -> dict[str, str]:
     classes = (node for module in naming(modules, KINDS) for node in module.tree.body if isinstance(node, ast.ClassDef))
     bases = ((node.name, name_of(base).rpartition(".")[2]) for node in classes for base in node.bases)
     return {name: base for name, base in bases if base in KINDS}
-
-
-def entry_point(kind: str, module: str, name: str) -> str:
-    """Returns the value of the key `kind`. aiohttp speaks neither WSGI nor ASGI, and has a server of its own."""
-    if kind != "command":
-        return f"{module}:{name}"
-    imports = f"from aiohttp import web; from {module} import {name.removesuffix('()')}"
-    return f'python -c "{imports}; web.run_app({name}, port=$PORT)"'
-
-
-def runs_when_imported(module: Module) -> bool:
-    """Returns whether importing the module starts a server, so that the spec's command never opens its port."""
-    calls = (node.value for node in module.tree.body if isinstance(node, ast.Expr) and isinstance(node.value, ast.Call))
-    return any(name_of(call.func).endswith("run_app") for call in calls)

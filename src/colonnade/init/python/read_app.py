@@ -7,8 +7,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from colonnade.build.local_databases import local_database_note
-from colonnade.build.requirements import has_requirements
 from colonnade.init import questions
 from colonnade.init.declarations import Command, Declaration, Doubt, Key, Note, Unused, Variable, web_command
 from colonnade.init.formats import heroku
@@ -57,7 +55,6 @@ def release_folder(app: PythonApp, declared: Sequence[Declaration]) -> str:
 def read_for_release(app: PythonApp, deployment: Deployment, declared: Sequence[Declaration]) -> Iterator[Declaration]:
     """Yields all declarations of an app that runs without an image. `declared` are those of its deployment's files."""
     root, path = deployment.root, release_folder(app, declared)
-    declared = [*heroku.read_profile(deployment), *declared]
     declared = [for_release(root, path, item) if isinstance(item, Command) else item for item in declared]
     web = web_command(declared)
     start = list(read_start(root, web)) if web else list(_review_replaced_start(declared))
@@ -71,7 +68,7 @@ def read_for_release(app: PythonApp, deployment: Deployment, declared: Sequence[
         yield from web_app.read(root, app.entries, path, module, is_started=bool(web))
         yield from variables(root, app.modules)
     yield from heroku.read_aptfile(deployment)
-    yield from heroku.read_hooks(deployment, path)
+    yield from heroku.read_scripts(deployment)
     yield from _read_front_end(deployment, path)
     yield from _read_of_any_app(app, root)
     may_be_heroku = PROCFILE in deployment.files or not deployment.files
@@ -94,15 +91,6 @@ def read_for_image(app: PythonApp, deployment: Deployment) -> Iterator[Declarati
     else:
         yield from variables(root, app.modules)
     yield from _read_of_any_app(app, root)
-
-
-def read_shipped_files(deployment: Deployment, path: str) -> Iterator[Declaration]:
-    """Yields what decides about the files of a release without an image."""
-    yield from heroku.read_slugignore(deployment, path)
-    if not any(has_requirements(deployment.root / folder) for folder in (Path(path), *Path(path).parents)):
-        yield Note("there are no requirements: write the app's packages to requirements.txt")
-    if note := local_database_note(deployment.root / path):
-        yield Note(note)
 
 
 def _read_of_any_app(app: PythonApp, root: Path) -> Iterator[Declaration]:

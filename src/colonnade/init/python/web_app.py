@@ -3,21 +3,18 @@
 from __future__ import annotations
 
 import ast
-import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from pathlib import Path, PurePosixPath
+from pathlib import Path
 from posixpath import normpath
 
 from colonnade.init import questions
-from colonnade.init.declarations import Declaration, Doubt, Key, NewFile, Note
+from colonnade.init.declarations import Declaration, Doubt, Key, Note
 from colonnade.init.python.frameworks import (
     CLASS_NAMES,
     KINDS,
-    entry_point,
     framework,
     naming,
-    runs_when_imported,
     subclasses_in,
 )
 from colonnade.init.python.sources import Module, argument, name_of, text_of
@@ -25,9 +22,7 @@ from colonnade.init.python.sources import Module, argument, name_of, text_of
 MODULES = ("wsgi", "asgi", "main", "app", "application", "server", "run", "api", "__init__")
 """The names of modules that usually have the application, the most likely first."""
 EXAMPLES = ("demo", "example", "sample", "playground")
-DESTROYS = re.compile(r"(^|[._])(drop|empty|reset|truncate|wipe|seed)_(all|db|database|tables?|data)$")
 NAMES = ("app", "application", "api", "server")
-CALLER = "colonnade_app"
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,8 +36,8 @@ class Entry:
     """Where the framework's class is called."""
     home: Module
     """The module of that call."""
-    parameters: tuple[str, ...] = ()
-    """The parameters that a factory requires. The spec can only call a factory without parameters."""
+    has_parameters: bool = False
+    """Whether a factory requires arguments, which the spec cannot give it."""
 
     @property
     def rank(self) -> tuple[int, ...]:
@@ -51,8 +46,8 @@ class Entry:
         position = MODULES.index(last) if last in MODULES else len(MODULES)
         plain = self.name.removesuffix("()")
         return (
-            bool(_destroys(self.module)) or last in EXAMPLES,
-            bool(self.parameters),
+            last in EXAMPLES,
+            self.has_parameters,
             len(self.module.path.parts),
             self.name.endswith("()"),
             position,
@@ -65,7 +60,7 @@ def find(modules: Sequence[Module]) -> list[Entry]:
     modules = [module for module in modules if not module.configures_alembic]
     subclasses = subclasses_in(modules)
     makers = (*KINDS, *CLASS_NAMES, *subclasses)
-    functions = sorted(_factories(naming(modules, makers), subclasses), key=lambda entry: not entry.parameters)
+    functions = sorted(_factories(naming(modules, makers), subclasses), key=lambda entry: not entry.has_parameters)
     factories = {entry.name: entry for entry in functions}
     callers = naming(modules, (*makers, *(name.removesuffix("()") for name in factories)), r"=[\s(]*[\w.]*")
     return sorted((*_variables(callers, factories, subclasses), *factories.values()), key=lambda entry: entry.rank)
@@ -86,29 +81,14 @@ def read(root: Path, entries: Sequence[Entry], path: str, module: str, *, is_sta
         return
     source = entry.module.path.relative_to(root).as_posix()
     if not is_started:
-        yield from _read_start(entry, entries, path, source)
-    if call := _destroys(entry.module):
         kind = KINDS[entry.kind]
-        yield Doubt("process", kind, source, questions.destructive_start(f"{call}()", kind, "module:app"))
+        yield Key("process", "web", source, kind, f"{entry.module.name}:{entry.name}")
+        if entry.has_parameters:
+            yield Doubt("setting", entry.name, source, questions.factory(kind))
+        if others := sorted({f"{other.module.name}:{other.name}" for other in entries if other.call is not entry.call}):
+            yield Note(f"there are other applications, which may be meant: {', '.join(others[:3])}")
     if folder := _static_folder(entry, root / path):
         yield Key("setting", "static_folder", source, "static", folder)
-
-
-def _read_start(entry: Entry, entries: Sequence[Entry], path: str, source: str) -> Iterator[Declaration]:
-    """Yields the key that starts the application. A function with parameters gets a module that calls it."""
-    module, name, kind = entry.module.name, entry.name, KINDS[entry.kind]
-    if entry.parameters:
-        function = name.removesuffix("()")
-        call = f"{function}({', '.join(f'{parameter}=...' for parameter in entry.parameters)})"
-        yield NewFile(str(PurePosixPath(path, f"{CALLER}.py")), f"from {module} import {function}\n\napp = {call}\n")
-        yield Doubt("setting", name, source, questions.factory(call))
-        module, name = CALLER, "app"
-    yield Key("process", "web", source, kind, entry_point(kind, module, name))
-    if entry.kind == "aiohttp" and runs_when_imported(entry.home):
-        file = entry.home.path.name
-        yield Note(f"{file} starts a server when imported: write `if __name__ == '__main__':` above run_app")
-    if others := sorted({f"{other.module.name}:{other.name}" for other in entries if other.call is not entry.call}):
-        yield Note(f"there are other applications, which may be meant: {', '.join(others[:3])}")
 
 
 def _static_folder(entry: Entry, base: Path) -> str | None:
@@ -120,13 +100,6 @@ def _static_folder(entry: Entry, base: Path) -> str | None:
     folder = Path(normpath(entry.home.path.parent / name))
     has_files = folder.is_dir() and any(folder.iterdir()) and folder.is_relative_to(base)
     return folder.relative_to(base).as_posix() if has_files else None
-
-
-def _destroys(module: Module) -> str | None:
-    """Returns a call that destroys data whenever the module is imported."""
-    statements = (node for node in module.tree.body if isinstance(node, ast.Expr | ast.With | ast.Try))
-    names = (name_of(node.func) for top in statements for node in ast.walk(top) if isinstance(node, ast.Call))
-    return next((name for name in names if DESTROYS.search(name)), None)
 
 
 def _variables(modules: Iterable[Module], factories: dict[str, Entry], subclasses: dict[str, str]) -> Iterator[Entry]:
@@ -141,22 +114,13 @@ def _variables(modules: Iterable[Module], factories: dict[str, Entry], subclasse
 
 
 def _factories(modules: Iterable[Module], subclasses: dict[str, str]) -> Iterator[Entry]:
-    """Yields the functions that make an application; aiohttp's may be coroutines."""
+    """Yields the functions that make an application."""
     for module in modules:
-        for function in (node for node in module.tree.body if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)):
+        for function in (node for node in module.tree.body if isinstance(node, ast.FunctionDef)):
             calls = (node for node in ast.walk(function) if isinstance(node, ast.Call))
             constructors = ((call, kind) for call in calls if (kind := framework(module, call, subclasses)))
             constructor, kind = next(constructors, (None, ""))
-            if (
-                constructor
-                and (isinstance(function, ast.FunctionDef) or kind == "aiohttp")
-                and any(isinstance(node, ast.Return) and node.value for node in ast.walk(function))
-            ):
-                yield Entry(module, f"{function.name}()", kind, constructor, module, _required(function.args))
-
-
-def _required(parameters: ast.arguments) -> tuple[str, ...]:
-    """Returns the names of the parameters that have no default."""
-    positional = [*parameters.posonlyargs, *parameters.args]
-    named = (name for name, default in zip(parameters.kwonlyargs, parameters.kw_defaults, strict=True) if not default)
-    return tuple(name.arg for name in (*positional[: len(positional) - len(parameters.defaults)], *named))
+            if constructor and any(isinstance(node, ast.Return) and node.value for node in ast.walk(function)):
+                parameters = function.args
+                is_required = len(parameters.args) > len(parameters.defaults) or None in parameters.kw_defaults
+                yield Entry(module, f"{function.name}()", kind, constructor, module, is_required)

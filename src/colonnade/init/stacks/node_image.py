@@ -9,9 +9,9 @@ from pathlib import Path
 from typing import Any
 
 from colonnade.init import questions
-from colonnade.init.declarations import BuildArgument, Declaration, Doubt, FileRead, Key
+from colonnade.init.declarations import BuildArgument, Declaration, Doubt, FileRead, Key, NewFile
 from colonnade.init.formats.deployment import Deployment
-from colonnade.init.formats.heroku import APTFILE, read_aptfile
+from colonnade.init.formats.heroku import APTFILE, read_aptfile, read_scripts
 from colonnade.init.project.documents import as_table, as_text, read_document, read_text
 from colonnade.init.project.manifests import OF_OTHERS, install_command
 from colonnade.init.stacks.build_variables import with_compiled_variables
@@ -27,15 +27,16 @@ from colonnade.init.stacks.node_frameworks import (
     read_next,
     server_folder,
 )
-from colonnade.init.stacks.written_image import apt_install, new_image
 
 NODE = 24
 """The version with long-term support, for a project that names none."""
 PREVIEW = re.compile(r"vite( (dev|serve|preview)\b.*| -.*)?")
 """Vite's own servers, which are not made for visitors."""
 ARGUMENTS = "# Each name of build_args in the spec needs a line `ARG NAME` here."
-OUTPUT = (".next", ".svelte-kit")
-"""What a framework leaves in the project's folder during development."""
+HEAD = "# The app's image, from `colonnade init`. You can edit this file."
+NOT_COPIED = (".git", "**/.env", "**/.env.*", ".envs", ".colonnade", "colonnade*.toml", "colonnade*.age")
+GENERATED = ("**/node_modules", ".next", ".svelte-kit")
+"""What npm and the frameworks leave in the project's folder during development."""
 
 
 def read(deployment: Deployment, of_files: Sequence[Declaration]) -> tuple[str, list[Declaration]] | None:
@@ -53,10 +54,16 @@ def read(deployment: Deployment, of_files: Sequence[Declaration]) -> tuple[str, 
     is_front_end = any((root / name).is_file() for name in OF_OTHERS if name != "package.json")
     if not has_web and (is_front_end or not (own_start or (framework and "build" in scripts))):
         return None
-    declared = [*with_compiled_variables(root, framework, of_files), *read_aptfile(deployment)]
+    declared = [
+        *with_compiled_variables(root, framework, of_files),
+        *read_aptfile(deployment),
+        *read_scripts(deployment),
+    ]
     lines = _dockerfile(root, framework, declared, None if has_web else own_start)
     declared = [FileRead(APTFILE, APTFILE) if _packages([item]) else item for item in declared]
-    declared += new_image(deployment, lines, OUTPUT if framework else ())
+    name = "colonnade.Dockerfile" if (root / "Dockerfile").exists() else "Dockerfile"
+    declared += [NewFile(name, "\n".join((HEAD, *lines, ""))), Key("file", name, "init", "dockerfile", name)]
+    declared.append(NewFile(".dockerignore", "\n".join((*NOT_COPIED, *GENERATED, ""))))
     # The project's own server may have the exported files in another folder, or at another URL.
     if framework and _build_script(scripts) and not (framework.exported_folder and (has_web or own_start)):
         declared += [*read_hashed_files(framework, root, "package.json"), *_review_adapter(framework)]
@@ -83,8 +90,10 @@ def _dockerfile(
     tool, script = install.split()[0], _build_script(as_table(package.get("scripts")))
     names = [item.variable.name for item in declared if isinstance(item, BuildArgument)]
     arguments = [f"ARG {name}" for name in names]
+    packages = " ".join(dict.fromkeys(_packages(declared)))
+    tools = [f"RUN apt-get update && apt-get install -y --no-install-recommends {packages}"] if packages else []
     # The images of Node.js have npm and yarn.
-    tools = apt_install(_packages(declared)) + ([] if tool in ("npm", "yarn") else [f"RUN npm install --global {tool}"])
+    tools += [] if tool in ("npm", "yarn") else [f"RUN npm install --global {tool}"]
     lines = [f"FROM docker.io/library/node:{version} AS build", *tools, "WORKDIR /app", "COPY . .", f"RUN {install}"]
     lines += [ARGUMENTS, *arguments, *(_build(f"{tool} run {script}", framework) if script else [])]
     lines += ["", f"FROM docker.io/library/node:{version}-slim"]

@@ -26,7 +26,6 @@ from colonnade.init.translate.foreign_values import (
     REMAP_SIGTERM,
     UNGUARDED,
     foreign_host,
-    is_doubtful,
     is_example,
     means_development,
 )
@@ -39,7 +38,7 @@ SITE_SETS = "the site sets it"
 def add_variables(draft: Draft, variables: Sequence[Variable], services: Mapping[str, str]) -> None:
     """Accounts for all variables. `services` are the roles of the project's services, by their host names."""
     by_name = dict[str, list[Variable]]()
-    for variable in (_without_file(draft, variable) for variable in variables):
+    for variable in variables:
         by_name.setdefault(variable.name, []).append(variable)
     deciding = [_deciding(declarations) for declarations in by_name.values()]
     roles = roles_of(deciding, services)
@@ -52,16 +51,6 @@ def add_variables(draft: Draft, variables: Sequence[Variable], services: Mapping
                 repeated.use(entry.detail)
             else:
                 repeated.leave_out(f"{entry.source} declares it too")
-
-
-def _without_file(draft: Draft, variable: Variable) -> Variable:
-    """Turns NAME_FILE into NAME: by convention it names the file of a secret that NAME can hold as well."""
-    is_file = variable.name.endswith("_FILE") and (variable.value or "").startswith("/run/secrets/")
-    if not is_file or not variable.required or variable.is_in_image:
-        return variable
-    name = variable.name.removesuffix("_FILE")
-    draft.notes.append(f"secrets are variables on the site, so the spec has {name} instead of {variable.name}")
-    return Variable(name, variable.source, is_confidential=True)
 
 
 def _deciding(declarations: Sequence[Variable]) -> Variable:
@@ -106,6 +95,8 @@ def _copy(draft: Draft, entry: Entry, variable: Variable) -> None:
         entry.leave_out(SITE_SETS)
     elif name == REMAP_SIGTERM:
         entry.leave_out(LOSES_TASKS)
+    elif value.startswith("/run/secrets/"):
+        entry.ask(questions.no_secret(name.removesuffix("_FILE"), draft.keys.get("secrets", [])))
     elif variable.is_confidential or (is_secret(name, value) and variable.value != ""):
         draft.put(entry, "secrets", [name])
     elif IN_FILE.search(value):
@@ -120,8 +111,6 @@ def _copy(draft: Draft, entry: Entry, variable: Variable) -> None:
         entry.ask(questions.other_host(key, host, literal), use)
     else:
         use()
-        if is_doubtful(name, value):
-            entry.ask(questions.copied(name))
 
 
 def _question_for_development(name: str, value: str) -> questions.Question | None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 
 from colonnade.init.declarations import HOST
-from colonnade.spec.user_text import CURLY_QUOTES
 
 PLACEHOLDER = re.compile(
     r"(?i)\b(example|domain)\.(com|org|net|tld)|(your|my)-?(domain|provider)|change[_-]?me|^<[\w -]+>$"
@@ -17,19 +16,12 @@ REMAP_SIGTERM = "REMAP_SIGTERM"
 """For Heroku, which sends SIGTERM to all processes of a dyno. Celery then takes SIGTERM for a cold shutdown."""
 REMAPS_SIGTERM = re.compile(rf"(?:\bexport +)?\b{REMAP_SIGTERM}=\S*?(?: *(?:;|&&) *| +)")
 LOSES_TASKS = "with it, Celery drops its running tasks at each deploy and failover"
-WITHOUT_TLS = re.compile(
-    r"(?i)(?!\w*(MAIL|SMTP|DB|DATABASE|REDIS))(\w+_)?"
-    r"((NO|DISABLE)_(SSL|HTTPS)=(true|1)|((FORCE|ASSUME|USE)_SSL|(?<!NO_)(?<!DISABLE_)HTTPS(_ENABLED)?)=(false|0)"
-    r"|(COOKIES?_SECURE|SECURE_COOKIES?)=(false|0)|(PROTOCOL|SCHEME)=http|\w*PROXY\w*=(false|0))"
-)
 UNGUARDED = re.compile(
     r"(?i)(?!\w*(DISABLE|NO)_(DUMMY|FAKE|MOCK|DEV|DEMO))(\w+_)?"
     r"((DUMMY|FAKE|MOCK|DEV|DEMO|AUTO)_(LOGIN|AUTH)|(DISABLE|SKIP|NO|BYPASS)_(AUTH|AUTHENTICATION|CSRF)"
     r"|AUTH_(DISABLED|BYPASS))(_ENABLED)?=(true|1|yes|on)"
 )
 """Switches for demos and tests that turn the login off."""
-NAMES_ADMIN = re.compile(r"(ADMIN(S|_USER\w*|_EMAILS?|_NAMES?)|SUPERUSER\w*)$")
-PASTED = re.compile(rf"^[{CURLY_QUOTES}]|[\u00a0\u200b]")
 DEBUG = re.compile(r"(?:\w+_)?DEBUG")
 OFF = {"true": "false", "True": "False", "TRUE": "FALSE", "yes": "no", "on": "off", "1": "0"}
 IN_FILE = re.compile(r"^sqlite|\.(sqlite3?|db)$")
@@ -41,13 +33,6 @@ ENVIRONMENT = re.compile(r"(^|_)(ENV|ENVIRONMENT)$")
 
 def means_development(name: str, value: str) -> bool:
     return bool(ENVIRONMENT.search(name)) and value.lower() in ("development", "dev", "local", "test")
-
-
-def is_doubtful(name: str, value: str) -> bool:
-    """Returns whether a value names an admin, has odd characters, or is not for production."""
-    is_other_environment = ENVIRONMENT.search(name) and not value.lower().startswith("prod")
-    is_personal = PASTED.search(value) or NAMES_ADMIN.search(name)
-    return bool(value and (is_other_environment or is_personal or WITHOUT_TLS.fullmatch(f"{name}={value}")))
 
 
 def is_example(value: str) -> bool:

@@ -77,19 +77,19 @@ def _may_destroy(key: str, command: Command) -> bool:
     words = _words(command)
     if key == "migrate":
         return bool(DESTRUCTIVE.search(f"{words}\n{command.script}") or TESTS.search(words))
-    return not command.at and bool(DESTRUCTIVE.search(words) or TESTS.search(words) or ONE_OFF.search(words))
+    return bool(DESTRUCTIVE.search(words) or TESTS.search(words) or ONE_OFF.search(words))
 
 
 def _key_of(draft: Draft, command: Command) -> str:
     """Returns the key that runs a command: `command`, `migrate`, `processes.NAME` or `jobs.NAME`."""
     if command.runs == "web":
         return "command"
-    if not command.at and (command.name == "release" or MIGRATION.search(_words(command))):
+    if command.name == "release" or MIGRATION.search(_words(command)):
         return "migrate"
     short = re.sub(r"^[^a-z]+", "", re.sub(r"[^a-z0-9_]", "_", command.name.lower())) or "process"
     # Long names often differ only at their end.
     short = f"{short[:10]}_{short[-10:]}" if short[21:] and f"processes.{short[:21]}" in draft.keys else short[:21]
-    return f"{'jobs' if command.at or ONE_PASS.match(command.text) else 'processes'}.{short}"
+    return f"{'jobs' if ONE_PASS.match(command.text) else 'processes'}.{short}"
 
 
 def _use(draft: Draft, entry: Entry, key: str, command: Command) -> None:
@@ -98,7 +98,7 @@ def _use(draft: Draft, entry: Entry, key: str, command: Command) -> None:
     if entry.state != "used":
         return
     if key.startswith("jobs."):
-        draft.options[key]["at"] = command.at or "minutely"
+        draft.options[key]["at"] = "minutely"
     elif key.startswith("processes."):
         _add_copies(draft, key, command)
         _add_stop(draft, key, command)

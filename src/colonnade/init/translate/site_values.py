@@ -27,9 +27,6 @@ SECOND_DATABASE = re.compile(
 """With the site's values, tests or an import would write to the production database."""
 ADDRESS_NAME = re.compile(r"HOST|SERVER|ADDR|ENDPOINT|UR[LI]|_IP$")
 OTHER_DATABASE = re.compile(r"(?:jdbc:)?(?:mysql|mariadb|mongodb|sqlserver|mssql)[\w+]*://")
-KEYWORDS = re.compile(r"(?i)(?=.*\bhost=[\w-]+(?:[:; ]|$))(?=.*\b(?:dbname=|username=.*;|;username=))[\w ]+=.*")
-"""Matches a connection string like `host=db dbname=shop`. A host without a dot is a service of the project."""
-LIBPQ = ("host", "port", "user", "password", "dbname")
 PLACE = "${DATABASE_HOST}:${DATABASE_PORT}/${DATABASE_NAME}"
 
 
@@ -79,21 +76,12 @@ def by_url(value: str) -> str | None:
         return "${REDIS_URL}"
     if value.startswith("jdbc:postgresql://"):
         return f"jdbc:postgresql://{PLACE}"
-    if KEYWORDS.fullmatch(value):
-        return _by_keywords(value)
     if not (scheme := re.match(r"(?:ecto|postgres(?:ql)?)(\+\w+)?://.", value)):
         return None
     options = re.findall(r"(?<=[?&])(?:sslmode|schema|pgbouncer|connection_limit|pool|charset)=[\w-]+", value)
     query = re.sub(r"sslmode=[\w-]+", "sslmode=disable", "&".join(options))
     with_driver = f"postgresql{scheme[1]}://${{DATABASE_USER}}:${{DATABASE_PASSWORD}}@{PLACE}"
     return (with_driver if scheme[1] else "${DATABASE_URL}") + (f"?{query}" if query else "")
-
-
-def _by_keywords(value: str) -> str:
-    """Returns the site's database in the form `host=db user=shop` of libpq, or `Host=db;Username=shop` of Npgsql."""
-    parts = ("HOST", "PORT", "USER", "PASSWORD", "NAME")
-    names = ("Host", "Port", "Username", "Password", "Database") if ";" in value else LIBPQ
-    return (";" if ";" in value else " ").join(f"{n}=${{DATABASE_{p}}}" for n, p in zip(names, parts, strict=True))
 
 
 def _part_of(name: str) -> tuple[str, str]:

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from colonnade.init.account import printable
+from colonnade.init.questions import toml_key
 from colonnade.init.translate.draft import TABLES, Draft
 from colonnade.spec.checks.unanswered import MARK
 
@@ -39,7 +40,7 @@ def _lines(draft: Draft) -> Iterator[str]:
     for key, value in draft.app_table().items():
         if key in TABLES:
             yield from ("", f"[apps.web.{key}]")
-            yield from (f"{name} = {_toml(item)}{origin(f'{key}.{name}')}" for name, item in value.items())
+            yield from (f"{toml_key(name)} = {_toml(item)}{origin(f'{key}.{name}')}" for name, item in value.items())
         else:
             yield f"{key} = {_toml(value)}{origin(key)}"
     for name, path in draft.below("access").items():

@@ -5,10 +5,12 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator
+from io import StringIO
 from typing import NamedTuple
 
+from dotenv.parser import Binding, parse_stream
+
 from colonnade.errors import UserError
-from colonnade.init.formats.interpolation import bindings, first_line
 from colonnade.model.option_values import VARIABLE
 from colonnade.spec.user_text import CURLY_QUOTES, lookalike
 
@@ -24,6 +26,8 @@ ESCAPE = re.compile(r"(?s)\\(.)")
 SHELL_ESCAPES = "$`!"
 """In double quotes, `heroku config --shell` escapes these characters too."""
 REFERENCE = re.compile(r"\$(?:[{(]|([A-Za-z_]\w*))")
+BEGINNING = re.compile(r"\s*(?:export\s+)?[\w.-]+[ \t]*([=:])[ \t]*(['\"]?)")
+"""Of an assignment. Compose takes a colon too, and python-dotenv does not tell which quotes a value had."""
 USE_JSON = "use the output of heroku config --json"
 
 
@@ -132,3 +136,19 @@ def _without_shell_escape(match: re.Match[str]) -> str:
 def _reparsed(assignment: str) -> str:
     binding, _ = next(bindings(assignment))
     return binding.value or ""
+
+
+def first_line(binding: Binding) -> int:
+    """Returns the number of the line in which an assignment begins. python-dotenv counts the empty lines before it."""
+    string, line = binding.original
+    return line + string[: -len(string.lstrip())].count("\n")
+
+
+def bindings(text: str) -> Iterator[tuple[Binding, str]]:
+    """Yields each assignment with the quote of its value."""
+    for binding in parse_stream(StringIO(text)):
+        beginning = BEGINNING.match(binding.original.string)
+        if beginning and beginning[1] == ":":
+            line = binding.original.string.replace(":", "=", 1)
+            binding = next(parse_stream(StringIO(line)))._replace(original=binding.original)
+        yield binding, beginning[2] if beginning else ""

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from colonnade.errors import UserError
-from colonnade.init.formats.config_vars import read_values
+from colonnade.spec.secrets.config_vars import read_values
 
 VALUES = {"TOKEN": "a#b=c", "FROM": "Shop: <a@example.com>"}
 TABLE = "TOKEN: a#b=c\nFROM:  Shop: <a@example.com>\n"
