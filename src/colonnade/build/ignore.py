@@ -70,7 +70,12 @@ def parse(lines: Iterable[str]) -> tuple[Rule, ...]:
 
 def deciding(rules: tuple[Rule, ...], path: str, is_folder: bool) -> Rule | None:
     """Returns the last rule that matches the path, which is relative to the tree with `/` between its parts."""
-    return next((rule for rule in reversed(rules) if _matches(rule, path, is_folder)), None)
+    name = f"{path}/" if is_folder else path
+    for rule in reversed(rules):
+        # Most rules match nothing of most names, which one search shows.
+        if rule.regex and rule.regex.search(name) and _matches(rule.regex, name, is_folder):
+            return rule
+    return None
 
 
 def ignored(rules: tuple[Rule, ...], path: str, is_folder: bool) -> bool:
@@ -79,13 +84,12 @@ def ignored(rules: tuple[Rule, ...], path: str, is_folder: bool) -> bool:
     return rule is not None and bool(rule.include)
 
 
-def _matches(rule: Rule, path: str, is_folder: bool) -> bool:
+def _matches(pattern: re.Pattern[str], name: str, is_folder: bool) -> bool:
     """Returns whether the rule matches the path itself.
 
     pathspec's rules also match all that is below a folder: `!/src/` would keep `src/.git`.
     """
-    name = f"{path}/" if is_folder else path
-    return any(_is_whole(match, name, is_folder) for match in (rule.regex.finditer(name) if rule.regex else ()))
+    return any(_is_whole(match, name, is_folder) for match in pattern.finditer(name))
 
 
 def _is_whole(match: re.Match[str], name: str, is_folder: bool) -> bool:

@@ -6,7 +6,7 @@ The name decides where it is sure. Otherwise the content decides: a certificate 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from contextlib import nullcontext
 from fnmatch import translate
 from mmap import ACCESS_READ, mmap
 from pathlib import Path, PurePath
@@ -32,6 +32,8 @@ FOLDERS = _names(".aws", ".azure", ".gcloud", ".kube", ".ssh", ".gnupg", ".env",
 MAPS = _names("*.mbtiles", "*.gpkg")
 # What only the data folder of PostgreSQL, of MySQL and a dump by pg_dump in the directory format have.
 DATABASE_FOLDERS = ("PG_VERSION", "ibdata1", "toc.dat")
+# Bytes from which to map a file is faster than to read it.
+MAPPED = 1 << 16
 
 KEY = rb"-----BEGIN [A-Z0-9 ]*PRIVATE KEY"
 BEGINNING = re.compile(
@@ -86,16 +88,21 @@ def is_private_file(path: PurePath, content: Path) -> bool:
 def _has_secret(path: PurePath, content: Path) -> bool:
     """Returns whether the file's content matches a pattern of private data. Raises if the file cannot be read."""
     # Lookup tables in a migration may come from a dump.
-    searched = () if path.parent.name.startswith("migration") else _searched(path.name)
-    if content.stat().st_size == 0:
+    searched = _searched(path.name)
+    if searched and path.parent.name.startswith("migration"):
+        searched = []
+    if (size := content.stat().st_size) == 0:
         return False
     try:
-        with content.open("rb") as file, mmap(file.fileno(), 0, access=ACCESS_READ) as data:
+        with (
+            content.open("rb", buffering=0) as file,
+            nullcontext(file.read(size)) if size < MAPPED else mmap(file.fileno(), 0, access=ACCESS_READ) as data,
+        ):
             return bool(BEGINNING.match(data)) or any(pattern.search(data) for pattern in searched)
     except PermissionError as error:
         hint = "give yourself permission, or name it in .colonnadeignore"
         raise UserError(str(content), "cannot be read", hint) from error
 
 
-def _searched(name: str) -> Iterable[re.Pattern[bytes]]:
+def _searched(name: str) -> list[re.Pattern[bytes]]:
     return [pattern for names, pattern in CONTENT if names.match(name)]

@@ -7,7 +7,7 @@ import os
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from difflib import get_close_matches
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -23,8 +23,8 @@ from colonnade.model.app import App
 if TYPE_CHECKING:
     from colonnade.build.ignore import Rule
 
-Skip = Callable[[Path, bool], bool]
-"""Whether a path is left out, given whether it is a folder."""
+Skip = Callable[[Path, str, bool], bool]
+"""Whether a path is left out, given its name in the tree and whether it is a folder."""
 
 
 IN_MEMORY = 1 << 20
@@ -62,9 +62,8 @@ def _left_out(root: Path, excluded: tuple[str | None, ...], private: set[str]) -
     """Returns the test for what a release lacks. The test adds the names of private files to `private`."""
     ignore_rules = rules(root)
 
-    def skip(path: Path, is_folder: bool) -> bool:
+    def skip(path: Path, name: str, is_folder: bool) -> bool:
         """Returns whether to leave the path out. Adds it to `private` if that is the reason."""
-        name = _name(root, path)
         if name in excluded:
             return True
         if rule := deciding(ignore_rules, name, is_folder):
@@ -82,15 +81,14 @@ def _first_reads(members: Iterable[Member]) -> Iterator[Member]:
         if not isinstance(member.content, Path):
             yield member
             continue
-        with suppress(FileNotFoundError):
-            size = member.content.stat().st_size
-            content = member.content if size > IN_MEMORY else member.content.read_bytes()
-            yield replace(member, content=content, size=size)
+        with suppress(FileNotFoundError), member.content.open("rb", buffering=0) as file:
+            size = os.fstat(file.fileno()).st_size
+            yield Member(member.name, member.content if size > IN_MEMORY else file.read(), member.executable, size=size)
 
 
 def read(root: Path, ignore_rules: tuple[Rule, ...]) -> tuple[Member, ...]:
     """Returns every regular file and inner link under `root` that no rule leaves out, sorted."""
-    return _read(root, lambda path, is_folder: ignored(ignore_rules, _name(root, path), is_folder))
+    return _read(root, lambda path, name, is_folder: ignored(ignore_rules, name, is_folder))
 
 
 def _read(root: Path, skip: Skip) -> tuple[Member, ...]:
@@ -107,39 +105,55 @@ def _limit_files(root: Path, skip: Skip) -> None:
     A folder's first file stands for all in a rule such as `logs/*`.
     """
     counts = Counter[str]()
-    for folder, folders, files in os.walk(root):
-        directory = Path(folder)
-        folders[:] = [name for name in folders if not _is_skipped(directory / name, skip)]
+    for folder, prefix, files in _folders(root, skip):
         with suppress(FileNotFoundError):
-            if files and not _is_skipped(directory / files[0], skip):
-                counts[_name(root, directory).partition("/")[0]] += len(files)
+            if files and not _is_skipped(folder / files[0].name, prefix + files[0].name, files[0], skip):
+                counts[prefix.partition("/")[0] or "."] += len(files)
         if counts.total() > MOST_FILES:
             hint = f"name what the app does not need in .colonnadeignore; most are in {counts.most_common(1)[0][0]}/"
             raise UserError(str(root), f"too many files: expected at most {MOST_FILES:,}", hint)
 
 
+def _folders(root: Path, skip: Skip) -> Iterator[tuple[Path, str, list[os.DirEntry[str]]]]:
+    """Yields each folder that is not left out, the beginning of the names in it, and its files and links.
+
+    An entry knows its type, and a name is joined as text: `stat` and `relative_to` would take most of a build's time.
+    """
+    waiting = [(root, "")]
+    while waiting:
+        folder, prefix = waiting.pop()
+        files = []
+        # As in os.walk, a folder that is gone or cannot be listed has no files.
+        with suppress(OSError), os.scandir(folder) as listing:
+            files = list(listing)
+        for entry in (entry for entry in files if entry.is_dir(follow_symlinks=False)):
+            if not _is_skipped(folder / entry.name, prefix + entry.name, entry, skip):
+                waiting.append((folder / entry.name, f"{prefix}{entry.name}/"))
+        yield folder, prefix, [entry for entry in files if not entry.is_dir(follow_symlinks=False)]
+
+
 def _walk(root: Path, skip: Skip) -> Iterator[Member]:
-    for folder, folders, files in os.walk(root):
-        directory = Path(folder)
-        links = [name for name in folders if (directory / name).is_symlink()]
-        folders[:] = [name for name in folders if name not in links and not _is_skipped(directory / name, skip)]
-        for path in (directory / name for name in (*files, *links)):
+    for folder, prefix, files in _folders(root, skip):
+        for entry in files:
+            path, name = folder / entry.name, prefix + entry.name
             # An editor's backup may be gone since the folder was listed.
             with suppress(FileNotFoundError):
-                if not _is_skipped(path, skip) and (path.is_file() or path.is_symlink()):
-                    yield _member(root, path)
+                if _is_skipped(path, name, entry, skip):
+                    continue
+                if entry.is_symlink():
+                    yield _link(root, path, name)
+                elif entry.is_file():
+                    yield Member(name, path, executable(path))
 
 
-def _is_skipped(path: Path, skip: Skip) -> bool:
+def _is_skipped(path: Path, name: str, entry: os.DirEntry[str], skip: Skip) -> bool:
     """Returns whether the path is left out. A virtual environment always is: its links would lead out of the tree."""
-    is_folder = path.is_dir()
-    return is_own(path.name) or (is_folder and is_environment(path)) or skip(path, is_folder)
+    is_folder = path.is_dir() if entry.is_symlink() else entry.is_dir()
+    return is_own(entry.name) or (is_folder and is_environment(path)) or skip(path, name, is_folder)
 
 
-def _member(root: Path, path: Path) -> Member:
-    """Returns the file or link as a member. Raises for a link that loops, is absolute or leads out of `root`."""
-    if not path.is_symlink():
-        return Member(_name(root, path), path, executable(path))
+def _link(root: Path, path: Path, name: str) -> Member:
+    """Returns the link as a member. Raises for a link that loops, is absolute or leads out of `root`."""
     target = path.readlink()
     if _is_loop(path):
         hint = "remove the link, or name it in .colonnadeignore"
@@ -151,7 +165,7 @@ def _member(root: Path, path: Path) -> Member:
             "copy the file into the folder, or name the link in .colonnadeignore",
         )
     # The link's own text may lead through the folder's name, which is another on the servers.
-    return Member(_name(root, path), b"", target=os.path.relpath(path.resolve(), path.parent.resolve()))
+    return Member(name, b"", target=os.path.relpath(path.resolve(), path.parent.resolve()))
 
 
 def _is_loop(link: Path) -> bool:
@@ -160,10 +174,6 @@ def _is_loop(link: Path) -> bool:
     except OSError as error:
         return error.errno == errno.ELOOP
     return False
-
-
-def _name(root: Path, path: Path) -> str:
-    return path.relative_to(root).as_posix()
 
 
 def _check_name(app: App, entry: str, member: Member) -> None:

@@ -174,17 +174,16 @@ def flush_all(paths: Collection[str]) -> None:
 
 def grow(part: str, entries: Entries, sources: dict[str, str]) -> None:
     """Creates the entries' folders and files in `part`, from `sources`. It leaves out symbolic links."""
-    for path, key, executable, time, link, _ in entries:
-        target = f"{part}/{path}"
-        if key == FOLDER:
-            os.makedirs(target, exist_ok=True)
-            continue
-        if link is not None:
-            continue
-        os.makedirs(os.path.dirname(target), exist_ok=True)
-        link_or_copy(sources[key], target)
-        os.chmod(target, 0o755 if executable else 0o644)
-        os.utime(target, (time, time))
+    files = [entry for entry in entries if is_file(entry)]
+    empty = {path for path, key, *_ in entries if key == FOLDER}
+    for folder in empty | {path.rpartition("/")[0] for path, *_ in files}:
+        os.makedirs(f"{part}/{folder}", exist_ok=True)
+    for path, key, executable, time, _, _ in files:
+        link_or_copy(sources[key], target := f"{part}/{path}")
+        # The key stands for the mode and the time too, so a file of another layer has them.
+        if sources[key].startswith(f"{part}/"):
+            os.chmod(target, 0o755 if executable else 0o644)
+            os.utime(target, (time, time))
 
 
 def take_bytecode(part: str, entries: Entries, sources: dict[str, str], interpreter: Interpreter | None) -> None:
