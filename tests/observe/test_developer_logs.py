@@ -77,7 +77,7 @@ def test_a_developer_reads_the_servers_that_an_operator_reads_and_they_take_the_
     design, wanted = designed("guestbook"), LogFilter(statuses=("5",))
     site, chosen = design.layout.site, Selection(app="web", **selection)
     readers = developer_logs.log_readers(site, site.apps[0], chosen, wanted)
-    of_operator = log_filter.log_readers(design, chosen, wanted)
+    of_operator = log_filter.log_readers(design.layout.site, lambda: design, chosen, wanted)
     counts = {
         name: len(commands) for name, commands in of_operator.items() if name.startswith("app") or not chosen.units
     }

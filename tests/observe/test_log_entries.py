@@ -213,8 +213,11 @@ def test_a_wrong_filter_is_refused(level, status):
 
 def test_an_apps_logs_include_its_requests_and_no_others():
     design, web = designed("guestbook"), Selection(app="web")
-    assert set(log_readers(design, web, LogFilter())) == set(design.servers) - {"mon1"}
-    assert set(log_readers(design, Selection(Role.APP, "web"), LogFilter())) == {"app1", "app2"}
+    assert set(log_readers(design.layout.site, lambda: design, web, LogFilter())) == set(design.servers) - {"mon1"}
+    assert set(log_readers(design.layout.site, lambda: design, Selection(Role.APP, "web"), LogFilter())) == {
+        "app1",
+        "app2",
+    }
     others = [*request_lines(id="other", app="api"), Line(11, "lb1", "haproxy", 4, "Server web/web1 is DOWN")]
     assert [entry.text for entry in grouped([*request_lines(), *others]) if is_selected(entry, web)] == [READABLE]
 
@@ -226,7 +229,10 @@ def test_the_log_of_an_app_has_the_queries_that_a_database_server_has_ended(tmp_
     design = design_of(load(write_project({**SITE, "servers": servers, "apps": apps}, tmp_path)).site)
 
     def readers(app: str) -> list[str]:
-        commands = [reader.command for reader in log_readers(design, Selection(app=app), LogFilter())["a"]]
+        commands = [
+            reader.command
+            for reader in log_readers(design.layout.site, lambda: design, Selection(app=app), LogFilter())["a"]
+        ]
         return [command for command in commands if "query" in command]
 
     (reader,) = readers("web")
@@ -237,7 +243,7 @@ def test_the_log_of_an_app_has_the_queries_that_a_database_server_has_ended(tmp_
 @pytest.mark.parametrize("wanted", [{"servers": ("db9",)}, {"app": "shop"}, {"role": Role.DB, "servers": ("lb1",)}])
 def test_what_the_site_does_not_have(wanted):
     with pytest.raises(UserError) as caught:
-        log_readers(designed("guestbook"), Selection(**wanted), LogFilter())
+        log_readers(designed("guestbook").layout.site, lambda: designed("guestbook"), Selection(**wanted), LogFilter())
     assert caught.value.exit_code is Exit.USAGE and caught.value.hint
 
 

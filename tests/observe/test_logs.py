@@ -18,7 +18,7 @@ NOON = datetime(2026, 1, 15, 12, 0, 0)
 
 
 def asked(**wanted: object) -> dict[str, tuple[str, ...]]:
-    return selected_servers(designed("guestbook"), Selection(**wanted))  # type: ignore[arg-type]
+    return selected_servers(designed("guestbook").layout.site, lambda: designed("guestbook"), Selection(**wanted))  # type: ignore[arg-type]
 
 
 def command(reader: str, **selected) -> str:
@@ -36,7 +36,7 @@ def test_all_that_the_site_runs() -> None:
 def test_a_role_means_its_servers_and_its_daemons() -> None:
     assert set(asked(role=Role.WEB)) == {"web1", "web2"}
     assert "nginx.service" in asked(role=Role.WEB)["web1"]
-    shared = selected_servers(designed("trio"), Selection(role=Role.WEB))
+    shared = selected_servers(designed("trio").layout.site, lambda: designed("trio"), Selection(role=Role.WEB))
     assert set(shared) == {"a", "b", "c"}
     assert "nginx.service" in shared["a"]
     assert "patroni.service" not in shared["a"]

@@ -125,7 +125,7 @@ def logs(
     if lines is None and not since and (follow or not wanted):
         lines = BEFORE if follow else LINES
     if isinstance(session, Session):
-        readers = log_readers(session.known_design(), selection, wanted)
+        readers = log_readers(site, session.known_design, selection, wanted)
     else:
         readers = developer_logs.log_readers(site, selected_app(site, own_app), selection, wanted)
     query = LogQuery(readers, access, wanted, None if wanted else lines, begin, end, log)

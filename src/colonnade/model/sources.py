@@ -19,21 +19,30 @@ def needed_modules(program: str) -> tuple[str, ...]:
 
     def visit(name: str) -> None:
         """Appends the module to `ordered`, after its package and the modules that it imports."""
-        if name in visited or not (path := source_path(name)):
+        if name in visited or not source_path(name):
             return
         visited.add(name)
         visit(name.rpartition(".")[0] or name)
-        for module, several, single in IMPORT.findall(path.read_text()):
-            # A list over several lines ends with a comma.
-            items = filter(None, map(str.strip, (several or single).split(",")))
-            for imported in (module, *(f"{module}.{item}" for item in items)):
-                visit(imported.partition(" as ")[0])
+        for imported in _imported_names(name):
+            visit(imported)
         ordered.append(name)
 
     visit(program)
     return tuple(ordered)
 
 
+@cache
+def _imported_names(importer: str) -> tuple[str, ...]:
+    """Returns each name that the module imports and that may be a module."""
+    names: list[str] = []
+    for module, several, single in IMPORT.findall(source_text(importer)):
+        # A list over several lines ends with a comma.
+        items = filter(None, map(str.strip, (several or single).split(",")))
+        names += (module, *(f"{module}.{item}" for item in items))
+    return tuple(name.partition(" as ")[0] for name in names)
+
+
+@cache
 def source_path(module: str) -> Path | None:
     """Returns the module's file, or None if the name is not a module's."""
     base = ROOT.joinpath(*module.split("."))

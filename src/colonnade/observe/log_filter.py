@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable
 
 from colonnade.components.databases.api import SESSION_WATCH
 from colonnade.errors import Exit, UserError
 from colonnade.model.design import Design
-from colonnade.model.site import Role, Server
+from colonnade.model.site import Role, Server, Site
 from colonnade.observe.logs import Reader, Selection, file_readers, journal_reader, selected_servers
 from colonnade.onhost.lib.entry_filter import LogFilter
 from colonnade.onhost.lib.journal import APP_FIELD
@@ -38,17 +39,19 @@ def is_selected(entry: Entry, selection: Selection) -> bool:
     return request is not None and request.app == selection.app
 
 
-def log_readers(design: Design, selection: Selection, wanted: LogFilter) -> dict[str, list[Reader]]:
+def log_readers(
+    site: Site, design: Callable[[], Design], selection: Selection, wanted: LogFilter
+) -> dict[str, list[Reader]]:
     """Returns by server the commands that print its logs. Raises UserError if no server has such logs."""
-    units_on, readers = selected_servers(design, selection), {}
-    for name, server in design.layout.site.by_name.items():
+    units_on, readers = selected_servers(site, design, selection), {}
+    for name, server in site.by_name.items():
         commands = []
         if units := units_on.get(name):
             commands.append(Reader(journal_reader(units), has_messages=True))
             commands += map(Reader, file_readers(server, units, wanted.in_access_log))
         if adds_requests(selection) and name in (selection.servers or (name,)):
             commands += map(Reader, _request_readers(server, wanted.in_access_log or f'"app":"{selection.app}"'))
-            commands += map(Reader, _ended_query_readers(design, server, selection))
+            commands += map(Reader, _ended_query_readers(site, server, selection))
         if commands:
             readers[name] = commands
     if not readers:
@@ -66,9 +69,9 @@ def _request_readers(server: Server, text: str) -> list[str]:
     return [journal_reader(units), *file_readers(server, (WEB_SERVER,), text)] if units else []
 
 
-def _ended_query_readers(design: Design, server: Server, selection: Selection) -> list[str]:
+def _ended_query_readers(site: Site, server: Server, selection: Selection) -> list[str]:
     """Returns a reader for the lines in which a database server says that it has ended a query of the app."""
-    is_watched = any(app.name == selection.app and app.limit_requests for app in design.layout.site.apps)
+    is_watched = any(app.name == selection.app and app.limit_requests for app in site.apps)
     if not is_watched or not server.has(Role.DB):
         return []
     return [f"{journal_reader([SESSION_WATCH])} {APP_FIELD}={selection.app}"]

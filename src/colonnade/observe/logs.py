@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Mapping
 from dataclasses import dataclass
 from fnmatch import fnmatch
 from typing import NamedTuple
@@ -39,10 +39,12 @@ class Reader(NamedTuple):
     """Whether the server can search the log. All others have requests, which only several servers' lines describe."""
 
 
-def selected_servers(design: Design, selection: Selection) -> dict[str, tuple[str, ...]]:
+def selected_servers(site: Site, design: Callable[[], Design], selection: Selection) -> dict[str, tuple[str, ...]]:
     """Returns the selected units by server, without servers that have none. Raises UserError for unknown names."""
-    require_known(design.layout.site, selection)
-    units_on = {name: _units(server, selection) for name, server in design.servers.items()}
+    require_known(site, selection)
+    # The design takes a second on a large site, and only a selection without names needs it.
+    designed = {} if selection.units or selection.app else design().servers
+    units_on = {server.name: _units(server, designed, selection) for server in site.servers}
     return {name: units for name, units in units_on.items() if units and name in (selection.servers or units_on)}
 
 
@@ -57,15 +59,15 @@ def require_known(site: Site, selection: Selection) -> None:
         raise UserError(selection.app, "there is no such app", f"one of {names}", exit_code=Exit.USAGE)
 
 
-def _units(server: ServerDesign, selection: Selection) -> tuple[str, ...]:
+def _units(server: Server, designed: Mapping[str, ServerDesign], selection: Selection) -> tuple[str, ...]:
     """Returns the names or patterns of the units that the selection means on this server."""
-    if selection.role and not server.server.has(selection.role):
+    if selection.role and not server.has(selection.role):
         return ()
     if selection.units:
         return selection.units
     if selection.app:
-        return app_patterns(selection.app) if server.server.has(Role.APP) else ()
-    return tuple(_of_role(server, selection.role))
+        return app_patterns(selection.app) if server.has(Role.APP) else ()
+    return tuple(_of_role(designed[server.name], selection.role))
 
 
 def app_patterns(app: str) -> tuple[str, ...]:

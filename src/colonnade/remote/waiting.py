@@ -102,14 +102,18 @@ class Wait:
         """Raises the problem once the time is over. Until then it reports the reason, or else the problem."""
         if self.is_over(progress or {}, {problem.where or "site": f"waiting: {reason or problem.problem}"}):
             raise problem
-        await asyncio.sleep(self._every)
+        await self._sleep()
 
     async def pause(self, progress: Mapping[str, str] | None = None) -> bool:
         """Sleeps until the next attempt. Returns False instead once the time is over."""
         if self.is_over(progress or {}):
             return False
-        await asyncio.sleep(self._every)
+        await self._sleep()
         return True
+
+    async def _sleep(self) -> None:
+        with pending("the site", "be ready"):
+            await asyncio.sleep(self._every)
 
     def is_over(self, progress: Mapping[str, str], reason: Mapping[str, str] | None = None) -> bool:
         """Returns whether the time limit has passed. New progress of any server begins it anew."""

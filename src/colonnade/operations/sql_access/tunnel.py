@@ -32,7 +32,7 @@ LOCALHOST = "127.0.0.1"
 
 async def run_tunnel(session: Session, app: App, port: int, on_open: Callable[[str], None], *, read_only: bool) -> None:
     """Serves until it is cancelled. `on_open` gets the URL, after a login through the tunnel's servers has worked."""
-    destination = destination_of(session.known_design().layout, app, read_only=read_only)
+    destination = destination_of(session.layout(), app, read_only=read_only)
     async with open_gateway(session) as gateway:
         await gateway.require_login(destination)
         tunnel = Tunnel(gateway, destination, app.name)

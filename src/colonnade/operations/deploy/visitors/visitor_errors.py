@@ -11,7 +11,7 @@ from time import monotonic
 
 from colonnade.model.app import App
 from colonnade.model.plurals import counted
-from colonnade.model.progress import Log
+from colonnade.model.progress import Log, server_lines
 from colonnade.observe.visitors.errors_verdict import (
     LONGEST,
     LOOK_EVERY,
@@ -22,7 +22,7 @@ from colonnade.observe.visitors.errors_verdict import (
 )
 from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.deploy.visitors.visitor_log import VisitorLog
-from colonnade.remote.waiting import Wait
+from colonnade.remote.waiting import Wait, waiting_for
 
 MOST_PAGES = 3
 REMEDIES = {
@@ -54,10 +54,12 @@ async def report_errors(all_visitors: Sequence[AppVisitors], verb: str, log: Log
         visitors.periods = replace(visitors.periods, during=await visitors.log.read())
     wait = Wait(LONGEST, LOOK_EVERY)
     started = monotonic()
-    while pending := _unfinished(all_visitors, monotonic() - started):
-        await wait.pause()
-        for visitors in pending:
-            visitors.periods = replace(visitors.periods, after=[*visitors.periods.after, *await visitors.log.read()])
+    with waiting_for(server_lines(log), verb, "visitors' requests, to report new errors"):
+        while pending := _unfinished(all_visitors, monotonic() - started):
+            await wait.pause()
+            for visitors in pending:
+                after = [*visitors.periods.after, *await visitors.log.read()]
+                visitors.periods = replace(visitors.periods, after=after)
     for visitors in all_visitors:
         app = visitors.log.servers.app
         if visitors.log.failure:
