@@ -118,6 +118,7 @@ WITHOUT_SERVERS = (
     of_secrets(share, after=(does(unshare),)),
     of_secrets(unshare, before=(prepare.secrets, does(share))),
     of_secrets("secrets operators"),
+    local("backup sheet", BOTH, (prepare.secrets, prepare.bucket), (prepare.restore_spec,)),
     local("operators line anna --ssh-key anna.pub", "none"),
 )
 ON_ONE_SERVER = (
@@ -138,8 +139,8 @@ ON_ONE_SERVER = (
     one("maintenance on", APPS, after=(does("maintenance off -e lab"),)),
     one("scale web.queue=0 --yes", APPS, after=(does("scale web.queue=1 -e lab --yes"),)),
     one("restart --app app2 --yes", APPS),
+    one("rollback --app app2 --yes", FILES, (prepare.changed_line, does("deploy --app app2 -e lab --yes"))),
     one("deploy --app app2 --yes", "50 or 500 MB", (prepare.new_blobs,), remark="large files"),
-    one("rollback --app app2 --yes", APPS, (prepare.changed_line, does("deploy --app app2 -e lab --yes"))),
     one("uploads import uploaded --app web", UPLOADS, (prepare.uploaded_files,)),
     one("uploads export exported --app web", UPLOADS, (prepare.imported_files,)),
     of_rows("psql --app web -- -c 'SELECT 1'"),
@@ -148,7 +149,6 @@ ON_ONE_SERVER = (
     of_rows("db start-jobs --app web"),
     of_rows("db make-room", remark="disk not full"),
     of_rows("recover --yes", remark="healthy site"),
-    one("backup sheet", APPS),
     one("secrets accept-older --yes", APPS),
     one("patch --dry-run", APPS),
     of_rows("backup now --full --yes", after=(_mark("backup"),)),
@@ -163,7 +163,7 @@ ON_ONE_SERVER = (
     one("operators remove anna --secret-key keep --yes", APPS, (prepare.colleague,), (prepare.restore_spec,)),
 )
 ON_SEVERAL_SERVERS = (
-    several("lab up", SERVERS),
+    several("lab up", SERVERS, after=(_mark("lab"),)),
     *(several(line, SERVERS, remark="several servers") for line in ("status", "plan", "top", "logs -n 3")),
     several("deploy --yes", SERVERS, (prepare.changed_web,), remark="several servers"),
     several("drain s3 --yes", SERVERS, after=(does("undrain s3 -e lab"),)),

@@ -65,6 +65,11 @@ def secret_commands(site: Site) -> None:
     _append(site, "[secrets]\n" + "".join(commands))
 
 
+def bucket(site: Site) -> None:
+    lines = ('bucket = "backups"', 'endpoint = "s3.example.com"', 'access_key = "TOKEN_3"', 'secret_key = "TOKEN_4"')
+    _append(site, "\n".join(("[backups]", *lines, "")))
+
+
 def other_secrets_file(site: Site) -> None:
     """Leaves a copy of the secrets file, which has a change that the file lacks."""
     file, before = site.folder / "colonnade.secrets.age", site.folder / "before.age"

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import shlex
 import subprocess
+import sys
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -48,6 +49,8 @@ STANDBY = """name = "{name}-b"
 partner = "production"
 servers = {{ inherit = false, all.b = {{ address = "198.51.100.7", memory = "8G" }} }}
 """
+# The large database, its copies and its WAL do not fit on a lab machine's usual disk.
+LAB_UP = "from colonnade.cli.main import main; from colonnade.lab import disk; disk.SIZE = 24 << 30; main()"
 
 
 class Failed(Exception):
@@ -74,9 +77,14 @@ class Site:
     def spec(self) -> Path:
         return self.folder / "colonnade.toml"
 
+    @property
+    def _environment(self) -> tuple[str, ...]:
+        """Gives the benchmark an operator's key of its own."""
+        return "env", f"XDG_CONFIG_HOME={self.work / 'config'}"
+
     def time(self, line: str, stdin: str = "", *, until_output: bool = False) -> Run:
-        """Runs a command line of colonnade in the folder, with an operator's key of the benchmark's own."""
-        words = ("env", f"XDG_CONFIG_HOME={self.work / 'config'}", str(COLONNADE), *shlex.split(line))
+        """Runs a command line of colonnade in the folder."""
+        words = (*self._environment, str(COLONNADE), *shlex.split(line))
         return run(*words, folder=self.folder, stdin=stdin, until_output=until_output)
 
     def do(self, line: str, stdin: str = "") -> Run:
@@ -120,20 +128,24 @@ class Site:
 
     def start(self) -> None:
         """Starts the lab, unless it runs or the site needs none."""
-        if self.kind == "local" or all(machine["state"] == "running" for machine in self.machines()):
+        if self.kind == "local":
             return
-        self.stop()
-        if self.kind == "pair":
-            for name in ("S3_ID", "S3_KEY"):
-                self.do(f"secrets set {name} -e lab", "test")
-        self.do("lab up")
+        if (self.folder / "has-lab").exists() and not self._runs():
+            self.stop()
+        self.once("lab", Site._set_up)
+
+    def _runs(self) -> bool:
+        return all(machine["state"] == "running" for machine in self.machines())
+
+    def _set_up(self) -> None:
+        for name in ("S3_ID", "S3_KEY") if self.kind == "pair" else ():
+            self.do(f"secrets set {name} -e lab", "test")
+        if (done := run(*self._environment, sys.executable, "-c", LAB_UP, "lab", "up", folder=self.folder)).code:
+            raise Failed(f"lab up: {done.errors[-600:]}")
 
     def stop(self) -> None:
         if self.kind != "local":
             self.time("lab down")
-        self.forget()
-
-    def forget(self) -> None:
         for mark in self.folder.glob("has-*"):
             mark.unlink()
 
