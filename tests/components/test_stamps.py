@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from pathlib import Path
-from unittest.mock import Mock
+from unittest.mock import Mock, call
 
 import pytest
 
@@ -49,6 +49,27 @@ def test_a_member_is_barred_at_its_start_if_its_stamp_is_old(on_disk, in_etcd, i
     monkeypatch.setattr(stamps, "await_keys", lambda _: {"stamps/b": Key(in_etcd), "stamps/c": Key("9")})
     stamps.main()
     assert (data / "bar").exists() == is_barred
+
+
+@pytest.mark.parametrize(
+    ("on_disk", "still_runs", "is_renewed"),
+    [
+        pytest.param(STAMP, False, True, id="a stop"),
+        pytest.param(5, False, False, id="a stop before it has caught up after a reset"),
+        pytest.param(STAMP, True, False, id="a crash of Patroni alone"),
+    ],
+)
+def test_a_stop_writes_one_more_stamp_and_keeps_the_evidence(on_disk, still_runs, is_renewed, settings, monkeypatch):
+    data, etcd = Path(settings["paths"]["data"]), Mock()
+    for name in ("PG_VERSION", "postmaster.pid") if still_runs else ("PG_VERSION",):
+        (data / name).touch()
+    (data / STAMP_FILE).write_text(str(on_disk))
+    etcd.keys.return_value = {"stamps/b": Key(str(STAMP))}
+    monkeypatch.setattr(stamps, "read_settings", lambda: settings)
+    monkeypatch.setattr(stamps, "QuickEtcd", lambda *_: etcd)
+    stamps.main("stop")
+    assert (data / STAMP_FILE).read_text() == str(STAMP + 1 if is_renewed else on_disk)
+    assert etcd.put.call_args_list == ([call("/service/trio/stamps/b", str(STAMP + 1))] if is_renewed else [])
 
 
 @pytest.mark.parametrize(

@@ -31,7 +31,7 @@ from colonnade.onhost.programs.patroni import election, stalls, stamps
 from colonnade.onhost.programs.patroni.election import Position
 from colonnade.onhost.programs.patroni.member import Member
 
-# Seconds between two checks. A stamp does not show a reset to a snapshot that is more recent than the last check.
+# Seconds between two checks. After a crash, a stamp does not show a reset to a snapshot from after the last check.
 INTERVAL = 5
 # Segments that are fetched at a time, 512 MB. The next ones follow when the replica asks for them.
 BATCH = 32

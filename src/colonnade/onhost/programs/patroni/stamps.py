@@ -2,6 +2,7 @@
 
 `heal` keeps writing a growing number, the stamp, first into the data folder and then into etcd. So a folder whose stamp
 is below that in etcd has lost writes. Both stay as they are until the member has caught up with a primary.
+After PostgreSQL has stopped, `stamps stop` writes one more, which no snapshot of the running member has.
 """
 
 from __future__ import annotations
@@ -25,12 +26,16 @@ class Settings(ClusterSettings):
     has_replicas: bool
 
 
-def main() -> None:
+def main(*words: str) -> None:
     settings: Settings = read_settings()
     cluster = Cluster(settings, QuickEtcd)
     # An empty folder gets a copy of the primary's, with that stamp.
-    has_data = os.path.exists(f"{cluster.data}/PG_VERSION")
-    if settings["has_replicas"] and has_data and is_reset(cluster, await_keys(cluster)):
+    is_voter = settings["has_replicas"] and os.path.exists(f"{cluster.data}/PG_VERSION")
+    if words == ("stop",):
+        # Beside a PostgreSQL that outlives its Patroni, `heal` still writes the stamp.
+        if is_voter and not os.path.exists(f"{cluster.data}/postmaster.pid"):
+            renew_unless_reset(cluster)
+    elif is_voter and is_reset(cluster, await_keys(cluster)):
         write_atomically(BAR_FILE, BAR, durable=False)
         warn(f"{cluster.server} {BARRED}")
     else:
@@ -57,6 +62,16 @@ def renew(cluster: Cluster, keys: dict[str, Key]) -> None:
     stamp = str(max(int(time.time()), max(_stamps(cluster, keys)) + 1))
     write_atomically(f"{cluster.data}/{STAMP_FILE}", stamp, 0o600)
     cluster.etcd.put(f"{cluster.prefix}{STAMPS}{cluster.server}", stamp)
+
+
+def renew_unless_reset(cluster: Cluster) -> None:
+    """Asks etcd only once, so that no shutdown waits for it."""
+    try:
+        keys = cluster.patroni_keys()
+        if not is_reset(cluster, keys):
+            renew(cluster, keys)
+    except OSError as error:
+        warn(str(error))
 
 
 def _stamps(cluster: Cluster, keys: dict[str, Key]) -> tuple[int, int]:
