@@ -341,11 +341,12 @@ def test_the_lease_stays_if_a_key_changes_between_the_decision_and_the_deletion(
         ({5432, 8008}, "unknown", True),
         ({8008}, "stopping", True),
         ({8008}, None, True),
-        ({8008}, "unknown", False),
+        ({8008}, "restarting", True),
+        *(({8008}, state, False) for state in ("unknown", "crashed", "stopped", "start failed")),
         (set(), None, False),
     ],
 )
-def test_a_primary_is_lost_too_if_its_patroni_has_missed_the_crash(ports, state, answers, tmp_path, monkeypatch):
+def test_a_primary_is_lost_too_if_its_patroni_has_lost_postgresql(ports, state, answers, tmp_path, monkeypatch):
     def ask_patroni(*_):
         if not state:
             raise TimeoutError

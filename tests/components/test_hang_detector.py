@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import json
 import os
 import select
@@ -10,6 +11,7 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock, call
 
 import pytest
 
@@ -17,7 +19,7 @@ from colonnade.components.patroni.guards import HANG_DETECTOR
 from colonnade.components.patroni.journals import JOURNALS
 from colonnade.drill.journal_events import event_text
 from colonnade.onhost.lib.etcd import Key
-from colonnade.onhost.programs.patroni import hang_detector
+from colonnade.onhost.programs.patroni import commit_probe, hang_detector
 from colonnade.onhost.programs.patroni.hang_detector import COMMIT, Detector, Evidence, has_run, is_frozen, wal_position
 from tests.failover_model.etcd import Etcd
 from tests.failover_model.gateway import gateway
@@ -130,6 +132,16 @@ def test_does_nothing_on_a_replica(settings: Settings, postgres: socket.socket) 
 
 def test_an_error_is_an_answer(settings: Settings) -> None:
     Detector(settings).check(COMMIT)
+    assert ran(settings) == ""
+
+
+@pytest.mark.parametrize(("error", "commits"), [(errno.EIO, True), (errno.EROFS, True), (errno.ENOSPC, False)])
+def test_commits_in_the_kept_session_if_the_disk_fails_and_logins_do_too(settings, error, commits, monkeypatch):
+    monkeypatch.setattr(commit_probe, "write_to_disk", Mock(side_effect=OSError(error, os.strerror(error))))
+    detector, kept = Detector(settings), Mock()
+    detector.keep(kept)
+    detector.check(hang_detector.COMMIT_IF_WAL_WAITS)
+    assert kept.run.call_args_list == ([call(COMMIT)] if commits else [])
     assert ran(settings) == ""
 
 

@@ -10,6 +10,7 @@ from colonnade.components.shared.postgres.clients import PORTS, Client
 from colonnade.model.site import Role
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
+from tests.postgres_paths import DATA
 
 PATRONICTL = "patronictl -c /etc/patroni/config.yml"
 PROGRESS = r"copies the database: [\d,]+ MB of [\d,]+ MB, \d+ (s|min) left"
@@ -31,6 +32,11 @@ def roles(site: LabSite) -> tuple[str, ...]:
     """The primary, then the replicas."""
     primary = site.primary("patroni")
     return primary, *(server.name for server in site.session.site.with_role(Role.DB) if server.name != primary)
+
+
+def is_primary(site: LabSite, server: str) -> bool:
+    """Asks only this server, so it answers at once while another server is lost."""
+    return on(site, server, f"test -e {DATA}/standby.signal || echo primary").strip() == "primary"
 
 
 def rows(name: str, megabytes: int) -> str:

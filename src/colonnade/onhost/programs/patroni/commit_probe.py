@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import socket
 import struct
@@ -63,6 +64,7 @@ class Probe:
 
     def __init__(self, data: str, session: Session, query: str) -> None:
         self.has_succeeded = False
+        self.has_disk_failed = False
         self.postmaster = ""
         self.first_status = ""
         self.thread = Thread(target=self.run, args=(data, session, query), daemon=True)
@@ -73,8 +75,10 @@ class Probe:
         with suppress(OSError), open(f"{data}/postmaster.pid") as file:
             self.postmaster = file.readline().strip()
         self.first_status = text_or_empty(f"/proc/{self.postmaster}/status")
-        with suppress(OSError):
+        try:
             write_to_disk(f"{data}/pg_wal")
+        except OSError as error:
+            self.has_disk_failed = error.errno in (errno.EIO, errno.EROFS)
         with suppress(OSError):
             self.has_succeeded = session.run(query)
 

@@ -50,6 +50,9 @@ ELECTION = 10
 # Seconds for an answer of etcd or Patroni, and for a command.
 ANSWER, COMMAND = 1, 5
 
+# The states in which Patroni has PostgreSQL's port open, or has closed it on purpose.
+INTENDED = ("running", "stopping", "restarting")
+
 # The report of a drill finds these messages in the journal.
 FENCED = "fenced {primary}: no answer for {seconds} s"
 LEASE_DELETED = "deleted the lease of {primary}, which is fenced by {servers}"
@@ -218,13 +221,16 @@ class Cluster:
         addresses = [self.members[name] for name in names]
         if accepts(addresses, POSTGRES_PORT):
             return True
-        return accepts(addresses, PATRONI_PORT) and not all(map(self.has_missed_crash, names))
+        return accepts(addresses, PATRONI_PORT) and not all(map(self.has_lost_postgresql, names))
 
-    def has_missed_crash(self, name: str) -> bool:
-        """Returns whether a Patroni has lost its PostgreSQL and does nothing about it, as on a disk with I/O errors."""
+    def has_lost_postgresql(self, name: str) -> bool:
+        """Returns whether a Patroni is without PostgreSQL against its will.
+
+        It should then give up its lease. On a disk with I/O errors it cannot, because its certificates are there.
+        """
         try:
             # Unlike /patroni, /health does not repeat a query that has failed.
-            return self.ask_member(name, "health").get("state") == "unknown"
+            return self.ask_member(name, "health").get("state") not in INTENDED
         except FAILURES:
             return False
 

@@ -140,6 +140,9 @@ class Detector:
         login = Probe(data, session, query)
         if keys := self.await_freeze(login):
             self.replace_primary(keys, login)
+        # PostgreSQL ends itself when it cannot write WAL. If logins fail too, only the kept session can make it try.
+        if login.has_disk_failed and self.session and not Probe(data, self.session, COMMIT).wait(INTERVAL):
+            self.keep(None)
         # An error is an answer too, such as "too many clients".
         if login.has_succeeded:
             self.keep(session)
