@@ -7,11 +7,16 @@ from bench.commands.cases import CASES
 from bench.commands.measure import chosen_cases
 
 from colonnade.operations.commands import COMMANDS
+from tests.docs.command_parser import complaint
 
 
 def test_each_command_has_a_row_and_each_row_a_name_of_its_own() -> None:
     assert {case.command for case in CASES} == COMMANDS.keys()
     assert len({case.name for case in CASES}) == len(CASES)
+
+
+def test_each_row_is_a_command_line_that_colonnade_takes() -> None:
+    assert {case.line: problem for case in CASES if (problem := complaint(f"colonnade {case.line}"))} == {}
 
 
 def test_rows_are_chosen_by_their_part_or_by_a_pattern() -> None:

@@ -175,7 +175,7 @@ ON_SEVERAL_SERVERS = (
     several("lab stop s3", SERVERS, after=(start,)),
     several("lab start s3", SERVERS, (stop,)),
     several("drill run switchover", SERVERS, (prepare.serving,), codes=(0, 1)),
-    several("lab down", SERVERS),
+    several("lab down", SERVERS, after=(Site.stop,)),
     pair("take-over -e lab-standby --yes", ROWS, (prepare.standby,), (_mark("taken-over"),)),
     pair("stand-by --yes", ROWS, (prepare.taken_over,), (Site.stop,)),
     of_rows(

@@ -41,9 +41,12 @@ def timed(cases: Sequence[Case], scales: Sequence[int], work: Path | None) -> It
                 yield skipped(case.name, "the lab needs root")
                 continue
             sites = [Site(folder.resolve(), case.kind, scale) for scale in scales]
-            for site in () if work else set(sites) - used:
+            for site in set(sites) - used:
                 used.add(site)
-                stack.callback(site.stop)
+                site.write()
+                site.remove_if_broken()
+                if not work:
+                    stack.callback(site.stop)
             yield from _rows(case, sites)
 
 
@@ -80,7 +83,6 @@ def _rows(case: Case, sites: Sequence[Site]) -> Iterator[Row]:
 
 def _measure(case: Case, site: Site) -> tuple[Run, float]:
     """Returns the run with the median time, and the yardstick's median, or 0. The two take turns."""
-    site.write()
     if case.command == "lab up":
         site.stop()
     else:

@@ -160,7 +160,7 @@ def removed_app(site: Site) -> None:
 
 def colleague(site: Site) -> None:
     key = (site.folder / "anna.pub").read_text().strip()
-    _append(site, f'[operators]\nanna.ssh_key = "{key}"\n')
+    _append(site, f'[operators]\nanna = {{ ssh_key = "{key}", secrets_key = "{COLLEAGUE}" }}\n')
     site.do("apply -e lab --yes")
 
 
@@ -192,7 +192,7 @@ def pg_dump(site: Site) -> float:
 
 def pg_restore(site: Site) -> float:
     site.on_server(f"{AS_POSTGRES} sh -c 'test -e yardstick.dump || pg_dump -Fc -f yardstick.dump web'")
-    site.on_server(f"{AS_POSTGRES} createdb yardstick")
+    site.on_server(f"{AS_POSTGRES} createdb --template=template0 yardstick")
     try:
         return site.on_server(f"{AS_POSTGRES} pg_restore --jobs={os.cpu_count()} -d yardstick yardstick.dump")
     finally:

@@ -128,14 +128,13 @@ class Site:
 
     def start(self) -> None:
         """Starts the lab, unless it runs or the site needs none."""
-        if self.kind == "local":
-            return
-        if (self.folder / "has-lab").exists() and not self._runs():
-            self.stop()
-        self.once("lab", Site._set_up)
+        if self.kind != "local":
+            self.once("lab", Site._set_up)
 
-    def _runs(self) -> bool:
-        return all(machine["state"] == "running" for machine in self.machines())
+    def remove_if_broken(self) -> None:
+        """Removes the lab of an earlier run, unless all its machines still run."""
+        if (self.folder / "has-lab").exists() and any(machine["state"] != "running" for machine in self.machines()):
+            self.stop()
 
     def _set_up(self) -> None:
         for name in ("S3_ID", "S3_KEY") if self.kind == "pair" else ():
