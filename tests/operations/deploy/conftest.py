@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.model.site import Role
-from tests.build.conftest import cache, folder, write  # noqa: F401 - fixtures
+from tests.build.conftest import bundle, cache, folder, write  # noqa: F401 - fixtures
 from tests.operations.deploy.bench import Bench
 from tests.operations.deploy.fleet import world
 from tests.sites import designed
