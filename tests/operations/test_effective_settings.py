@@ -87,3 +87,9 @@ def test_a_variable_with_a_closed_port_is_named_without_its_value():
     texts = list(closed_mail_ports(designed("trio").layout.site, variables))
     assert [text.partition(",")[0] for text in texts] == ["MAIL_PORT names port 25", "EMAIL_URL names port 2525"]
     assert "secret" not in str(texts)
+
+
+def test_pythons_own_library_in_an_image_is_not_the_apps_source(tmp_path):
+    library = {"usr/local/lib/python3.13/tempfile.py": "names = ('TMPDIR', 'TEMP', 'TMP')"}
+    debug, _ = problems_of(tmp_path, {"shop.py": MODE} | library, "shop:app")
+    assert debug.endswith("the app has read, and not found, DEV_URL, SHOP_CONFIG")

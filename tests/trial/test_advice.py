@@ -36,3 +36,11 @@ def test_each_line_can_be_pasted(tmp_path, start, folder):
             assert not (uploads and uploads.url)
             pasted.append(line)
     assert 'writable = ["shop/static/css"]' in pasted
+
+
+def test_files_below_the_static_folder_may_be_uploads(tmp_path):
+    (tmp_path / "colonnade.toml").write_text(f'{HEAD}wsgi = "shop:app"\nstatic = "shop/static"')
+    writes = Writes(load(tmp_path / "colonnade.toml").site.apps[0], "a worker", bool)
+    kept, _, temporary = writes.advice("shop/static/avatars/a.png", "shop/static/avatars").text.partition("; ")
+    assert kept.startswith('uploads = "uploads"')
+    assert temporary.startswith('if the files are temporary, add writable = ["shop/static/avatars"]')

@@ -124,6 +124,7 @@ class Writes:
         can_be_named = re.fullmatch(IMAGE_PATH, place) and (app.image or is_own)
         if can_be_named and app.static and (is_below(place, app.static) or is_below(app.static, place)):
             text = f"add {writable.line}, and remove static and static_url, so that the app serves what it writes there"
+            text = f"{self._use_uploads(place, can_move=True).text}; if the files are temporary, {text}"
             return Advice(text, (replace(writable, beside=(("static", None), ("static_url", None))),))
         if re.search(r"(^|[/.])logs?($|[/.])", path):
             text = "let the app log to standard error; colonnade logs shows that"

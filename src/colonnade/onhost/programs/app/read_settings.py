@@ -23,6 +23,7 @@ SENDS_MAIL = re.compile(rb"send_mail|EmailMessage|EmailMultiAlt|EMAIL_(BACKEND|H
 SQLITE_URL = re.compile(r"sqlite(\+\w+)?:///(?!:memory:).")
 OF_WORKERS = re.compile(r"PORT|COLONNADE_\w+")
 """Workers have these variables, and this program does not."""
+OF_OTHERS = re.compile(r"site-packages|dist-packages|node_modules|python3\.\d+t?|proc")
 SMTP = "django.core.mail.backends.smtp.EmailBackend"
 
 
@@ -64,11 +65,9 @@ def of_django(name: str) -> Effective:
 
 
 def sources() -> Iterator[Path]:
-    """Yields the app's own modules. An image may have its packages in the same folder."""
+    """Yields the app's own modules. An image may have its packages, and Python itself, below the same folder."""
     for folder, folders, files in os.walk("."):
-        folders[:] = [
-            name for name in folders if name not in ("site-packages", "dist-packages", "node_modules", "proc")
-        ]
+        folders[:] = [name for name in folders if not OF_OTHERS.fullmatch(name)]
         paths = (Path(folder, name) for name in files if name.endswith(".py"))
         yield from (path for path in paths if os.access(path, os.R_OK))
 
