@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import random
 
 import pytest
@@ -105,6 +106,22 @@ def test_a_drained_replica_that_is_ahead_does_not_keep_the_only_candidate_out(ro
         cut_power(running, primary)
         boot(running, booted)
         assert running.await_primary(booted).sql(COUNT) == "300"
+
+
+def test_replicas_that_have_failed_before_the_primary_elect_without_it(root, tmp_path):
+    with database(root, tmp_path) as running:
+        start_heal(running)
+        primary, behind, ahead = write_after_snapshot(running)
+        cut_power(running, behind)
+        primary.sql(INSERTS[0])
+        cut_power(running, ahead)
+        until(lambda: not running.sync()[1] and ahead.name not in json.loads(running.key("failsafe")), "it is listed")
+        cut_power(running, primary)
+        boot(running, behind)
+        until(lambda: f"PostgreSQL does not run on {ahead.name}" in reason_in_status(behind), "it gives no reason", 90)
+        assert running.key("leader") == ""
+        boot(running, ahead)
+        assert running.await_primary(behind, ahead).sql(COUNT) == "400"
 
 
 @pytest.mark.parametrize("seed", [1])

@@ -7,6 +7,7 @@
   lease, and stops a healthy primary at once.
 - Only a primary writes /failsafe. Patroni lets every holder of the leader key write the members that it sees, and
   elects no others. So a candidate that is refused or crashes would bar the members that start later, for good.
+  A primary whose commits wait for any replica writes an empty list, which bars nobody.
 
 This is a single file, because Patroni imports it again each time it starts PostgreSQL.
 """
@@ -51,11 +52,21 @@ def writes_failsafe(role: str) -> bool:
 
 
 def repair_failsafe() -> None:
-    """Makes a candidate leave /failsafe as the last primary has written it."""
+    """Makes a candidate leave /failsafe as the last primary has written it, and a lone primary empty it."""
+    from patroni import global_config
     from patroni.ha import Ha
 
-    if list_members := getattr(Ha, "_failsafe_config", None):
-        Ha._failsafe_config = lambda ha: list_members(ha) if writes_failsafe(ha.state_handler.role) else None
+    list_members: Any = getattr(Ha, "_failsafe_config", None)
+
+    def list_electable(ha: Any) -> Any:
+        is_strict = global_config.is_quorum_commit_mode and global_config.is_synchronous_mode_strict
+        if not writes_failsafe(ha.state_handler.role):
+            return None
+        is_alone = not ha.cluster.sync.voters or len(ha.cluster.members) <= 1
+        return {} if is_strict and is_alone else list_members(ha)
+
+    if list_members:
+        Ha._failsafe_config = list_electable
 
 
 if __name__ == "__main__":
