@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractAsyncContextManager, contextmanager
 
+from colonnade import lab
+from colonnade.cli.lab import spec_of
 from colonnade.model.site import Access, Role, Server
 from colonnade.remote.connection import Remote, connect
 from tests.lab.connections import complete
 from tests.lab.sites import LabSite
+from tests.lab.waiting import until
 
 
 def connected(site: LabSite, server: str, user: str = "root") -> AbstractAsyncContextManager[Remote]:
@@ -50,3 +54,15 @@ def lost(site: LabSite, *servers: str) -> Iterator[None]:
 def stop_for(site: LabSite, server: str, unit: str, seconds: float, whom: str = "all") -> None:
     signal = f"systemctl kill --kill-whom={whom} '{unit}' -s"
     on(site, server, f"{signal} STOP; sleep {seconds}; {signal} CONT; sleep 2")
+
+
+def lose_during(site: LabSite, server: str, words: tuple[str, ...], is_due: Callable[[], bool]) -> str:
+    """Runs a command, and crashes the server as soon as it is due. Returns the error with which the command ends."""
+    with ThreadPoolExecutor() as pool:
+        command = pool.submit(site.run, *words, check=False)
+        until(lambda: command.done() or is_due(), "the moment does not come", 600)
+        assert not command.done(), command.result()
+        lab.stop(spec_of(site.session), server)
+    done = command.result()
+    assert done.returncode and "Traceback" not in done.stderr, done
+    return done.stderr

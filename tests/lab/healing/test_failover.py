@@ -95,7 +95,7 @@ def test_a_primary_whose_patroni_crashes_at_each_start_is_replaced_and_joins_aft
             running.await_writes(10)
             until(lambda: int(on(site, primary, "systemctl show -P NRestarts patroni")) > 3, "it is not started again")
             reasons = site.await_verdict("degraded")["reasons"]
-            assert any(primary in reason and "patroni" in reason.lower() for reason in reasons), reasons
+            assert f"{primary}: patroni.service: patroni does not answer" in reasons
         finally:
             on(site, primary, f"rm {broken}")
         site.await_verdict()

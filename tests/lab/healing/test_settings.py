@@ -7,8 +7,8 @@ from time import time
 import pytest
 
 from tests.lab.database import PATRONICTL, journal, roles, sql
-from tests.lab.machines import on
-from tests.lab.releases import applied
+from tests.lab.machines import lose_during, on
+from tests.lab.releases import applied, rewritten
 from tests.lab.sites import LabSite
 from tests.lab.traffic import traffic
 from tests.postgres_paths import DATA
@@ -31,6 +31,26 @@ def test_they_take_effect_on_replicas_first_and_a_lower_value_does_too(site: Lab
         assert max(float(sql(site, name, STARTED)) for name in replicas) < float(sql(site, former, STARTED))
     assert [sql(site, name, *SHOW).split() for name in roles(site)] == [["pg_stat_statements", "256"]] * 3
     assert "Pending restart" not in on(site, former, f"{PATRONICTL} list")
+
+
+def test_a_primary_that_is_lost_while_a_replica_restarts_is_replaced_and_the_next_apply_finishes(site: LabSite):
+    primary, *replicas = roles(site)
+    apply = ("apply", "-e", "lab", "--yes")
+
+    def is_restarting() -> bool:
+        return any(on(site, name, f"test -e {DATA}/postmaster.pid || echo stopped") for name in replicas)
+
+    spec = f"{site.spec.read_text()}\n[postgres]\nsettings = {{ max_locks_per_transaction = 300 }}\n"
+    with traffic(site) as running, rewritten(site.spec, spec):
+        try:
+            assert f"error: {primary}: " in lose_during(site, primary, apply, is_restarting)
+            running.await_writes(10)
+        finally:
+            site.lab("start", primary)
+        site.await_verdict(within=240)
+        site.run(*apply)
+        assert [sql(site, name, SHOW[1]) for name in roles(site)] == ["300"] * 3
+    site.run(*apply)
 
 
 def test_a_replica_that_does_not_start_gets_its_old_value_back_and_the_rest_is_left_alone(site: LabSite):

@@ -9,9 +9,13 @@ from collections.abc import Iterator
 
 import pytest
 
+from colonnade.components.patroni.drains import LINK
+from tests.lab.database import roles
+from tests.lab.machines import lose_during, on
 from tests.lab.sites import COMMAND, LabSite
 from tests.lab.traffic import BEFORE_THE_LEASE_ENDS, traffic
 from tests.lab.updates import PATCH, on_all, power_button, publish, reboot_required, updates, versions
+from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
 
@@ -86,4 +90,28 @@ def test_an_operator_who_is_killed_leaves_nothing_that_a_second_run_does_not_fin
     assert not running.seen.failures
     for package in PACKAGES:
         assert set(versions(updating, package).values()) == {"test5"}
+    assert updating.await_verdict()["drained"] == []
+
+
+def test_a_primary_that_is_lost_beside_a_drained_server_is_replaced_and_a_second_run_finishes(
+    updating: LabSite,
+) -> None:
+    primary, *replicas = roles(updating)
+
+    def is_installing() -> bool:
+        return any(on(updating, name, f"test -L {LINK} && pgrep -x apt-get || true") for name in replicas)
+
+    def has_joined() -> bool:
+        return not any(reason.startswith(f"{primary}: ") for reason in updating.status()["reasons"])
+
+    publish(updating, 6, "patroni")
+    with traffic(updating) as running:
+        try:
+            assert f"error: {primary}: " in lose_during(updating, primary, PATCH, is_installing)
+            running.await_writes(10)
+        finally:
+            updating.lab("start", primary)
+        until(has_joined, "it does not join", 240)
+        updating.run(*PATCH, timeout=1500)
+    assert set(versions(updating, "patroni").values()) == {"test6"}
     assert updating.await_verdict()["drained"] == []
