@@ -27,6 +27,7 @@ for n in range(int(sys.argv[1])):
 """
 # A shop with one large table and three smaller ones: 100 MB as text for each 200,000 orders.
 FILL = """
+DROP TABLE IF EXISTS customers, orders, items, events;
 CREATE TABLE customers AS SELECT n AS id, md5(n::text) || '@example.com' AS email, md5((-n)::text) AS name
     FROM generate_series(1, {orders} / 4) AS n;
 CREATE TABLE orders AS SELECT n AS id, 1 + n::bigint * 7919 % ({orders} / 4) AS customer,
