@@ -2,23 +2,29 @@
 
 from __future__ import annotations
 
+from colonnade.model.postgres import DEFAULT, Postgres
 from colonnade.model.site import Role, Server
 
 DEBIAN = "13"
 NEXT = ("14", "forky")
 """Its number, and what it calls itself before its release."""
-ON_NEXT = frozenset([Role.LB, Role.WEB, Role.APP])
-"""PostgreSQL 17 is in Debian 13 alone."""
+ON_EITHER = frozenset([Role.LB, Role.WEB, Role.APP])
+"""The other roles keep data in clusters, whose members need the same versions."""
 OLD = "12"
 
 
-def version_problem(server: Server, version: str) -> str | None:
-    """Returns why the server cannot be in the site with this VERSION_ID or codename, or None."""
-    if version == DEBIAN or (version in NEXT and server.roles <= ON_NEXT):
-        return None
-    if version in NEXT:
-        others = ", ".join(role for role in Role if role in server.roles - ON_NEXT)
-        return f"Debian 14 is supported for the roles lb, web and app, and not for {others}"
+def site_debian(postgres: Postgres) -> str:
+    """Returns the Debian of a site with this PostgreSQL."""
+    return DEBIAN if postgres == DEFAULT else NEXT[0]
+
+
+def version_problem(server: Server, version: str, postgres: Postgres) -> str | None:
+    """Returns why a server with this VERSION_ID or codename cannot be in a site with this PostgreSQL, or None."""
     if version == OLD:
         return "Debian 12 has too old versions of HAProxy, PgBouncer and PostgreSQL"
-    return f"only Debian {DEBIAN} and 14 are supported"
+    if version not in (DEBIAN, *NEXT):
+        return f"only Debian {DEBIAN} and {NEXT[0]} are supported"
+    if server.roles <= ON_EITHER or (version == DEBIAN) == (postgres == DEFAULT):
+        return None
+    roles = ", ".join(role for role in Role if role in server.roles - ON_EITHER)
+    return f"the site has PostgreSQL {postgres.version}, so a server for {roles} needs Debian {site_debian(postgres)}"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from colonnade.apply.debian_versions import DEBIAN, version_problem
+from colonnade.apply.debian_versions import site_debian, version_problem
 from colonnade.apply.decommission.plan import Removal
 from colonnade.apply.markers import has_had_database
 from colonnade.apply.members import known_members
@@ -21,11 +21,13 @@ from colonnade.onhost.lib.unit_names import is_worker
 def require_supported_debian(design: Design, actual: Mapping[str, Actual]) -> None:
     """Raises UserError if a server's Debian lacks what its roles need."""
     servers = [server for server in design.layout.site.servers if server.name in actual]
-    problems = {s.name: p for s in servers if (p := version_problem(s, actual[s.name].facts.debian))}
+    postgres = design.layout.postgres
+    problems = {s.name: p for s in servers if (p := version_problem(s, actual[s.name].facts.debian, postgres))}
     if problems:
         (where, problem), *others = problems.items()
         detail = "\n".join(f"{name}: {text}" for name, text in others)
-        raise UserError(where, f"{problem}; nothing was changed", f"install Debian {DEBIAN} there", detail=detail)
+        hint = f"install Debian {site_debian(postgres)} there; a whole site moves to the next Debian through a standby"
+        raise UserError(where, f"{problem}; nothing was changed", hint, detail=detail)
 
 
 def require_database_known(design: Design, actual: Mapping[str, Actual]) -> None:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual, from_answer
 from colonnade.model.document_versions import read_document
-from colonnade.model.postgres import require_supported
 from colonnade.model.recovery import MARKERS
 from colonnade.onhost.steps.read import ServerState, read_server
 from colonnade.remote.agent import ask
@@ -25,5 +24,4 @@ async def read(fleet: Fleet) -> tuple[dict[str, Actual], dict[str, UserError]]:
     for name, answer in answers.items():
         answer["manifest"] = read_document(name, "manifest.json", answer["manifest"])
     actual = {name: from_answer(answer) for name, answer in answers.items()}
-    require_supported({name: state.facts.postgres_version for name, state in actual.items()})
     return actual, {**fleet.failures, **failed}

@@ -67,8 +67,13 @@ def spec_of(session: Session) -> lab.LabSpec:
     return replace(
         _without_packages(session.loaded),
         packages=(*packages(session), *(internet.PACKAGES if ordered_names(session.site) else ())),
-        suites={name: (suite, packages(session, suite)) for name, suite in session.loaded.suites.items()},
+        suites={name: (suite, packages(session, name)) for name, suite in _suites(session.loaded).items()},
     )
+
+
+def _suites(loaded: Loaded) -> dict[str, str]:
+    """Returns the Debian of each machine that has another one than the default, also of a standby's machines."""
+    return {**loaded.suites, **(loaded.partner.suites if loaded.partner else {})}
 
 
 def _without_packages(loaded: Loaded) -> lab.LabSpec:
@@ -104,11 +109,16 @@ def _open_lab(file: Path) -> lab.LabSpec:
     return spec
 
 
-def packages(session: Session, suite: str | None = None) -> tuple[str, ...]:
-    """Returns the packages of all servers, or of those with this Debian suite, which lacks some of the others'."""
+def packages(session: Session, server: str | None = None) -> tuple[str, ...]:
+    """Returns the packages of all servers, or for a server with another Debian those of the servers with that Debian.
+
+    A standby's server gets those of all servers.
+    """
     suites, servers = session.loaded.suites, session.known_design().servers.items()
-    designs = (design for name, design in servers if suite in (None, suites.get(name)))
+    designs = (design for name, design in servers if server not in suites or suites.get(name) == suites[server])
     names = {package.name for design in designs for _, package in design.all(Package)}
+    # Only a machine knows which PostgreSQL its Debian has, so `apply` installs that.
+    names = {name for name in names if not (server and name.startswith("postgresql-"))}
     # A machine has the packages of its birth: with this one an app can become an image later.
     # Every image has sudo, so deploy keys need no image of their own.
     return tuple(sorted({*names, SHELL_PACKAGE} - {"sudo"}))

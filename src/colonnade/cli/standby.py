@@ -13,7 +13,7 @@ from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOp
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.errors import Exit, UserError
 from colonnade.model.durations import describe_length
-from colonnade.operations.serving_site import require_partner
+from colonnade.operations.serving_site import partner_session, require_partner
 from colonnade.operations.standby import rehearsal, texts
 from colonnade.operations.standby import stand_by as standing_by
 from colonnade.operations.standby import take_over as taking_over
@@ -78,6 +78,7 @@ def take_over(
     print(with_given_options(str(outcome.visit)))
     if outcome.has_taken_over:
         print(f"{name} has taken over. Commands reach it {session.loaded.option}.")
-        log(f"To make {partner.name} its standby, run stand-by {partner.option}.")
+        if session.layout().postgres == partner_session(session).layout().postgres:
+            log(f"To make {partner.name} its standby, run stand-by {partner.option}.")
     else:
         print(f"{name} is the site that serves")

@@ -8,7 +8,7 @@ from functools import cached_property
 
 from colonnade.model.app import App, uses_tls
 from colonnade.model.authority import Authority, trusted_path
-from colonnade.model.postgres import Postgres, recorded_postgres
+from colonnade.model.postgres import Postgres, first_postgres
 from colonnade.model.rules import Rule
 from colonnade.model.site import Role, Server, Site
 from colonnade.model.vault import Vault
@@ -152,6 +152,8 @@ class Facts:
     name_servers: Sequence[str] = field(default_factory=list)
     postgres_version: str = ""
     """The major version that the server records for its site. Empty without a record."""
+    debian_postgres: str = ""
+    """The major version that its Debian has. Only a server without a record, and newer than Debian 13, says it."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -179,9 +181,13 @@ class Layout:
 
     @cached_property
     def postgres(self) -> Postgres:
-        """Return the site's major version of PostgreSQL, with its paths and packages."""
-        names = (server.name for server in self.site.servers if server.name in self.facts)
-        return recorded_postgres(self.facts[name].postgres_version for name in names)
+        """Return the site's major version of PostgreSQL, with its paths and packages.
+
+        That is the version which its servers record. A new site gets that of its database servers' Debian.
+        """
+        measured = [(server, self.facts[server.name]) for server in self.site.servers if server.name in self.facts]
+        offered = (facts.debian_postgres for server, facts in measured if server.has(Role.DB))
+        return first_postgres([*(facts.postgres_version for _, facts in measured), *offered])
 
     @cached_property
     def _listeners(self) -> dict[tuple[str, str], tuple[Listener, ...]]:

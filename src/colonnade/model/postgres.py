@@ -2,11 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from dataclasses import dataclass
-
-from colonnade.errors import UserError
-from colonnade.version import VERSION
 
 RECORD = "/etc/colonnade/postgresql-version"
 SERVER_PACKAGE = "postgresql-{version}"
@@ -34,20 +31,9 @@ class Postgres:
 
 
 DEFAULT = Postgres("17")
-"""The version of a site without a record. To change it, a migration must first record 17 where the record lacks."""
-SUPPORTED = (DEFAULT,)
+"""The version of Debian 13, and of a site that no server has told of another."""
 
 
-def recorded_postgres(records: Iterable[str]) -> Postgres:
-    """Return the version that a site's servers record. A new server has no record, and gets that of the others."""
-    return next((Postgres(version) for version in records if version), DEFAULT)
-
-
-def require_supported(records: Mapping[str, str]) -> None:
-    """Raise UserError if a server records a version that this release cannot run."""
-    for server, version in records.items():
-        if version and Postgres(version) not in SUPPORTED:
-            supported = " and ".join(postgres.version for postgres in SUPPORTED)
-            problem = f"the site has PostgreSQL {version}, and colonnade {VERSION} runs only {supported}"
-            hint = f"upgrade colonnade; the version is recorded in {RECORD}"
-            raise UserError(server, f"{problem}; nothing was changed", hint)
+def first_postgres(versions: Iterable[str]) -> Postgres:
+    """Return the first version that is known. A server's record is empty until its first apply."""
+    return next((Postgres(version) for version in versions if version), DEFAULT)

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from ipaddress import IPv4Interface, IPv6Interface, ip_address, ip_interface
 
-from colonnade.apply.debian_versions import DEBIAN, version_problem
+from colonnade.apply.debian_versions import site_debian, version_problem
 from colonnade.apply.preconditions import used_ports
 from colonnade.apply.preflight.facts import ServerFacts
 from colonnade.apply.preflight.lockouts import lockout_findings
@@ -37,7 +37,7 @@ def server_findings(design: Design, facts: Mapping[str, ServerFacts]) -> Iterato
     layout = replace(design.layout, facts={name: answer.actual.facts for name, answer in facts.items()})
     for server in (server for server in design.layout.site.servers if server.name in facts):
         server_facts = facts[server.name]
-        yield from _system(server, server_facts)
+        yield from _system(layout, server, server_facts)
         yield from package_findings(design.layout, server, server_facts)
         yield from _clock(server, server_facts, facts)
         yield from address_findings(design.layout.site, server, server_facts)
@@ -50,10 +50,11 @@ def server_findings(design: Design, facts: Mapping[str, ServerFacts]) -> Iterato
     yield from same_machines(facts)
 
 
-def _system(server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
+def _system(layout: Layout, server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
     """Yields errors for an unsupported Debian or processor architecture."""
-    if problem := version_problem(server, server_facts.actual.facts.debian):
-        yield Finding("error", server.name, f"runs {server_facts.system}: {problem}", f"install Debian {DEBIAN}")
+    if problem := version_problem(server, server_facts.actual.facts.debian, layout.postgres):
+        hint = f"install Debian {site_debian(layout.postgres)}"
+        yield Finding("error", server.name, f"runs {server_facts.system}: {problem}", hint)
     if server_facts.actual.facts.machine not in MACHINES:
         text = f"has the processor architecture {server_facts.actual.facts.machine}"
         yield Finding("error", server.name, text, f"use one of {', '.join(MACHINES)}")

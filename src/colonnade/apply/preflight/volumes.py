@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from colonnade.apply.preflight.facts import ServerFacts
 from colonnade.components.patroni.api import UNIT as PATRONI
 from colonnade.model.finding import Finding
-from colonnade.model.postgres import recorded_postgres
+from colonnade.model.postgres import first_postgres
 from colonnade.model.site import Role, Server
 from colonnade.onhost.lib.database_volume import HOME, hint_for, mounts_above, problem_of
 
@@ -22,7 +22,8 @@ def volume_findings(server: Server, server_facts: ServerFacts) -> Iterator[Findi
     if mount := server_facts.missing_mount:
         yield Finding("error", server.name, problem_of(mount), hint_for(mount))
     if PATRONI not in server_facts.actual.manifest["units"]:
-        data = recorded_postgres([server_facts.actual.facts.postgres_version]).data
+        facts = server_facts.actual.facts
+        data = first_postgres([facts.postgres_version, facts.debian_postgres]).data
         for mount in mounts_above(data, server_facts.database_mounts):
             text = f"has a volume at {mount}, and the database also needs the folders beside that one"
             yield Finding("error", server.name, text, f"mount the volume at {HOME}")

@@ -3,6 +3,7 @@
 from colonnade.components.patroni.configuration import (
     COMMIT_ALONE,
     CONFIG,
+    POSTGRES_CLIENTS,
     POSTGRES_PORT,
     REST_PORT,
     pg_hba,
@@ -24,6 +25,7 @@ __all__ = [
     "FENCED_ITSELF",
     "KILLING",
     "LINK",
+    "POSTGRES_CLIENTS",
     "POSTGRES_PORT",
     "PRINT_PROGRESS",
     "RESET",

@@ -7,6 +7,7 @@ from itertools import combinations
 
 from colonnade.components.pgbackrest import partner
 from colonnade.components.pgbackrest.alerts import alerts
+from colonnade.components.pgbackrest.bucket import bucket_access
 from colonnade.components.pgbackrest.configuration import (
     BACKUP_CONFIG,
     CONFIG,
@@ -24,7 +25,7 @@ from colonnade.components.pgbackrest.options import PUSH_WAL, STANZA, BackupOpti
 from colonnade.components.pgbackrest.probes import VERIFICATION, WATCH, probes
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.postgres.disk import reserve
-from colonnade.components.shared.postgres.extensions import PRELOAD, with_preloading
+from colonnade.components.shared.postgres.extensions import PRELOAD, extensions, extensions_of, with_preloading
 from colonnade.components.shared.postgres.memory import memory_parameters
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, SOCKETS
@@ -34,6 +35,7 @@ from colonnade.model.authority import Authority
 from colonnade.model.component import Component
 from colonnade.model.fault import Fault
 from colonnade.model.layout import Layout, Listener, Offer, OutboundPort
+from colonnade.model.postgres import SERVER_PACKAGE
 from colonnade.model.resources import Directory, File, Package, Resource, Task, Unit
 from colonnade.model.site import Role, Server, Site, apps_with_uploads
 from colonnade.onhost.lib.transient_units import unit_prefix
@@ -41,6 +43,7 @@ from colonnade.onhost.lib.wal import segment_at
 from colonnade.onhost.programs.pgbackrest.fetch_wal import FAILED
 from colonnade.onhost.programs.pgbackrest.push_wal import joined_path
 from colonnade.onhost.programs.pgbackrest.settings import FILE, Settings
+from colonnade.onhost.programs.pgbackrest.storage import BUCKET
 
 ROOT = "/etc/colonnade/backups"
 SERVER = "/etc/systemd/system/colonnade-backup-server.service"
@@ -79,6 +82,10 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     options = layout.site.option(BackupOptions)
     if options.ca:
         yield File(STORAGE_CA, options.ca)
+    if options.bucket:
+        yield Package("openssl")
+        access = json_settings(bucket_access(layout.site, layout.vault))
+        yield File(BUCKET, access, group="postgres", mode=0o640, secret=True)
     singles = list(_partial_configurations(layout, server, 1))
     yield from singles
     yield from _partial_configurations(layout, server, 2)
@@ -134,6 +141,7 @@ def _settings(layout: Layout, server: Server) -> Settings:
         "partner_config": partner.PARTNER_CONFIG if site.partner else None,
         "data": layout.postgres.data,
         "bin": layout.postgres.bin,
+        "packages": sorted({SERVER_PACKAGE, *(extensions()[name].package for name in extensions_of(*site.apps))}),
         "sockets": SOCKETS,
         "spool": SPOOL,
         "hba": HBA,

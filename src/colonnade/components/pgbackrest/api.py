@@ -24,12 +24,13 @@ from colonnade.components.pgbackrest.options import (
     one_server_warning,
     repositories,
 )
-from colonnade.components.pgbackrest.partner import FOLLOW, PARTNER_CONFIG
+from colonnade.components.pgbackrest.partner import CONVERT, FOLLOW, PARTNER_CONFIG
 
 __all__ = [
     "AWS",
     "BACKUP_CONFIG",
     "CONFIG",
+    "CONVERT",
     "COPY_SOCKETS",
     "FOLLOW",
     "FULL_DUE",

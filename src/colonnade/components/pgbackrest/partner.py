@@ -7,12 +7,13 @@ from collections.abc import Iterable
 from colonnade.components.pgbackrest.configuration import archive_configuration
 from colonnade.components.shared.programs import python_program
 from colonnade.model.layout import Layout
-from colonnade.model.resources import File, Resource
+from colonnade.model.resources import File, Resource, Task
 from colonnade.model.site import Server
 from colonnade.onhost.lib import standby_paths as state
 
 PARTNER_CONFIG = "/etc/colonnade/backups/partner.conf"
 FOLLOW = "/etc/colonnade/backups/follow"
+CONVERT = "/etc/colonnade/backups/convert"
 SETTINGS = {"PARTNER_CONFIG": PARTNER_CONFIG, "STANDS_BY": state.STANDS_BY, "FROZEN": state.FROZEN}
 """What `fetch-wal` reads on a site with a partner."""
 
@@ -22,3 +23,7 @@ def partner_files(layout: Layout, server: Server) -> Iterable[Resource]:
         text = archive_configuration(layout, server, folder=partner.name)
         yield File(PARTNER_CONFIG, text, group="postgres", mode=0o640, secret=True)
         yield from python_program(FOLLOW, "pgbackrest.follow")
+        yield from python_program(CONVERT, "pgbackrest.convert")
+        yield Task(
+            "the follower's packages", f"{FOLLOW} packages", on=("/etc/colonnade/backups/settings.json",), within=900
+        )

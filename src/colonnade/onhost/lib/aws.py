@@ -22,7 +22,7 @@ class Request(NamedTuple):
     path: str
     query: str
     headers: Mapping[str, str]
-    body: bytes
+    body: bytes | memoryview
 
 
 def sign(request: Request, service: str, access: Access, now: float) -> dict[str, str]:

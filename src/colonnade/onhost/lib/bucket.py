@@ -40,7 +40,7 @@ def send(
     method: str,
     key: str,
     query: str = "",
-    body: bytes = b"",
+    body: bytes | memoryview = b"",
     patience: float = PATIENCE,
     *,
     headers: Mapping[str, str] | None = None,
@@ -77,7 +77,13 @@ def _is_lasting(error: Exception) -> bool:
 
 
 def _send_once(
-    bucket: Bucket, method: str, key: str, query: str, body: bytes, more: Mapping[str, str] | None, seconds: float
+    bucket: Bucket,
+    method: str,
+    key: str,
+    query: str,
+    body: bytes | memoryview,
+    more: Mapping[str, str] | None,
+    seconds: float,
 ) -> tuple[int, bytes]:
     """Sends one signed request to the bucket, and returns the status and the body."""
     in_host = bucket["style"] == "host"
@@ -109,7 +115,7 @@ def signed(
     host: str,
     path: str,
     query: str,
-    body: bytes,
+    body: bytes | memoryview,
     now: float,
     more: Mapping[str, str] | None = None,
 ) -> dict[str, str]:

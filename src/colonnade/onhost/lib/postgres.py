@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+RECORD = "/etc/colonnade/postgresql-version"
+"""Has the major version of the site."""
 # PostgreSQL writes its limits into the WAL, and a replica that allows less stops there. So a PostgreSQL that runs
 # without Patroni has Patroni's lowest limits.
 LOWEST_LIMITS = {

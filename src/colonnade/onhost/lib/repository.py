@@ -5,12 +5,11 @@ pgBackRest 2.55 repeats a request after a 5xx by itself, but gives up after a 40
 
 from __future__ import annotations
 
-import os
 import re
 import subprocess
 import time
 from collections.abc import Callable
-from typing import IO, TypeVar
+from typing import TypeVar
 
 Result = TypeVar("Result")
 THROTTLED = re.compile("HTTP request failed with (408|429)")
@@ -36,15 +35,13 @@ def repeat_throttled(attempt: Callable[[], Result], message_of: Callable[[Result
 
 
 def run_pgbackrest(
-    *words: str, source: IO[bytes] | None = None, stdout: int | None = subprocess.PIPE, timeout: float | None = SECONDS
+    *words: str, stdout: int | None = subprocess.PIPE, timeout: float | None = SECONDS
 ) -> subprocess.CompletedProcess[bytes]:
-    """Runs a command of pgBackRest, whose errors go to the result's `stderr`. `source` is a file for its input."""
+    """Runs a command of pgBackRest, whose errors go to the result's `stderr`."""
 
     def attempt() -> subprocess.CompletedProcess[bytes]:
-        if source:
-            os.lseek(source.fileno(), 0, os.SEEK_SET)
-        command, stdin = (*words, "--log-level-stderr=error"), source or subprocess.DEVNULL
-        return subprocess.run(command, stdin=stdin, stdout=stdout, stderr=subprocess.PIPE, timeout=timeout)
+        command = (*words, "--log-level-stderr=error")
+        return subprocess.run(command, stdin=subprocess.DEVNULL, stdout=stdout, stderr=subprocess.PIPE, timeout=timeout)
 
     # `info` succeeds also when it cannot read the repository, and has the reason in its output.
     return repeat_throttled(attempt, lambda done: done.stderr + done.stdout if "info" in words else done.stderr)

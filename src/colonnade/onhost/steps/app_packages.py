@@ -23,7 +23,7 @@ from colonnade.onhost.steps.packages import (
     finish_interrupted,
     without_restarts,
 )
-from colonnade.onhost.steps.preflight import temporary_lists
+from colonnade.onhost.steps.read import temporary_lists
 
 OWN_UNITS, DEBIAN_UNITS, CACHE = "/etc/systemd/system", "/usr/lib/systemd/system", "/var/cache/apt"
 # Without it, apt takes an unknown name with a dot for a regular expression.

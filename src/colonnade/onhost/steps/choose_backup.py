@@ -13,7 +13,10 @@ from functools import cache, partial
 from typing import NamedTuple
 
 from colonnade.onhost.lib.answers import Document, Failed
+from colonnade.onhost.lib.files import text_or_empty
+from colonnade.onhost.lib.postgres import RECORD
 from colonnade.onhost.lib.repository import read_text
+from colonnade.onhost.lib.standby_paths import STANDS_BY
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.lib.void_backups import is_void
 from colonnade.onhost.lib.wal import Lineage, number_of, parse_history, parse_position, segment_at, timeline_of
@@ -294,6 +297,12 @@ class Repositories:
                     for name, archived in archive.segments(folders).items():
                         database.segments.setdefault(name, archived)
 
+    def version_of(self, choice: Choice) -> str:
+        """Returns the major version of PostgreSQL that has made the chosen backup."""
+        info = self._infos[choice.repository]
+        number = next(backup["database"]["id"] for backup in info["backup"] if backup["label"] == choice.label)
+        return str(next(entry["version"] for entry in info["db"] if entry["id"] == number))
+
     def is_void(self, choice: Choice) -> bool:
         """Returns whether the chosen backup is known to be void. WAL that cannot be read is left to the restore."""
         try:
@@ -351,6 +360,14 @@ def _parse_backup(entry: Document) -> Backup:
     return Backup(repository, entry["label"], end, wal["start"], wal["stop"], position, bool(entry.get("error")))
 
 
+def require_usable_version(of_backup: str, of_site: str) -> None:
+    """Raises NoBackup unless the site can run the backup. Only a standby has the programs for an older version."""
+    if not of_site or of_backup == of_site or (int(of_backup) < int(of_site) and os.path.exists(STANDS_BY)):
+        return
+    problem = f"the backup is one of PostgreSQL {of_backup}, and these servers have PostgreSQL {of_site}"
+    raise NoBackup(f"{problem}: it needs servers with the Debian that has made it")
+
+
 def choose_backup(
     stanza: str,
     moment: float | None = None,
@@ -379,6 +396,7 @@ def choose_backup(
                 database.backups[:] = [backup for backup in database.backups if backup.label not in left_out]
             choice, warnings = choose_from_newest(databases, moment, read_segments, choose_among)
             if not repositories.is_void(choice):
+                require_usable_version(repositories.version_of(choice), text_or_empty(RECORD).strip())
                 return choice, warnings
             left_out.add(choice.label)
             repositories.warnings.append(f"backup {choice.label} is void: the archive has WAL of another history")

@@ -2,17 +2,14 @@
 
 from __future__ import annotations
 
-import os
 import re
-import tempfile
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
 from typing import TypedDict
 
 from colonnade.onhost.lib.commands import output, run
 from colonnade.onhost.lib.database_volume import HOME, current_mounts, missing_mount
 from colonnade.onhost.lib.files import free_bytes, text_or_empty
-from colonnade.onhost.steps.read import listening, release
+from colonnade.onhost.steps.read import listening, release, temporary_lists
 
 DATA = "/var/lib"
 VPN_PROGRAMS = re.compile("openvpn|tailscale|wireguard|zerotier|nebula|netbird|tinc")
@@ -96,15 +93,6 @@ def active_services() -> list[str]:
     # Its unit stays active after `ufw disable`.
     is_ufw_off = "ENABLED=no" in text_or_empty("/etc/ufw/ufw.conf").splitlines()
     return [unit for unit in units if not (unit == "ufw.service" and is_ufw_off)]
-
-
-@contextmanager
-def temporary_lists() -> Iterator[list[str]]:
-    """Gives the options with which apt keeps its lists in a folder that is deleted afterwards."""
-    with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
-        os.chmod(folder, 0o755)  # noqa: S103 - apt downloads as a user of its own
-        os.makedirs(f"{folder}/lists/partial")
-        yield ["-o", f"Dir::State::lists={folder}/lists", "-o", f"Dir::Cache={folder}"]
 
 
 def package_error(names: Sequence[str]) -> str:

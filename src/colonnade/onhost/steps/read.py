@@ -7,7 +7,9 @@ import json
 import os
 import re
 import sys
-from collections.abc import Sequence
+import tempfile
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from typing import TypedDict
 
 from colonnade.onhost.lib.answers import Document
@@ -16,12 +18,12 @@ from colonnade.onhost.lib.files import text_or_empty
 from colonnade.onhost.lib.hashes import describe
 from colonnade.onhost.lib.live_record import RELEASE, Report, report_of
 from colonnade.onhost.lib.manifest import UNCONFIRMED, load_manifest
+from colonnade.onhost.lib.postgres import RECORD as POSTGRES_RECORD
 from colonnade.onhost.lib.systemd import unit_states
 from colonnade.onhost.steps.app_survey import LiveApp, live_apps
 from colonnade.onhost.steps.release_state import history
 
 RELEASES = "/srv/colonnade"
-POSTGRES_RECORD = "/etc/colonnade/postgresql-version"
 UNITS = ("/etc/systemd/system", "/usr/lib/systemd/system")
 # Its environment file.
 WORKER = "/etc/colonnade/apps/{}-1.env"
@@ -48,6 +50,7 @@ class MeasuredFacts(TypedDict):
     open_files: int
     name_servers: list[str]
     postgres_version: str
+    debian_postgres: str
 
 
 class ServerState(TypedDict):
@@ -172,7 +175,26 @@ def facts(address: str, public: Sequence[str]) -> MeasuredFacts:
         "open_files": open_files(),
         "name_servers": name_servers(),
         "postgres_version": postgres_version(),
+        "debian_postgres": "" if postgres_version() or release("VERSION_ID") in ("12", "13") else debian_postgres(),
     }
+
+
+@contextmanager
+def temporary_lists() -> Iterator[list[str]]:
+    """Gives the options with which apt keeps its lists in a folder that is deleted afterwards."""
+    with tempfile.TemporaryDirectory(prefix="colonnade-") as folder:
+        os.chmod(folder, 0o755)  # noqa: S103 - apt downloads as a user of its own
+        os.makedirs(f"{folder}/lists/partial")
+        yield ["-o", f"Dir::State::lists={folder}/lists", "-o", f"Dir::Cache={folder}"]
+
+
+def debian_postgres() -> str:
+    """Returns the major version of PostgreSQL that apt would install, or "" if apt does not know it."""
+    # The lists of a new server are missing, or as old as its image.
+    with temporary_lists() as places:
+        run(["apt-get", "-qq", "-o", "Acquire::http::Timeout=10", *places, "update"])
+        record = run(["apt-cache", *places, "--no-all-versions", "show", "postgresql"]).stdout
+    return "".join(re.findall(r"(?m)^Version: (\d+)", record)[:1])
 
 
 def postgres_version() -> str:

@@ -6,7 +6,7 @@ This changes the catalog of the copy, which the caller removes afterwards.
 from __future__ import annotations
 
 import json
-import shlex
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -16,7 +16,7 @@ from colonnade.components.shared.postgres.extensions import CRON
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, IMPORT_DATABASE
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.scripts import sql_script
-from colonnade.operations.dumps.ask_database import site_database
+from colonnade.operations.dumps.ask_database import Database, Relations, site_database
 from colonnade.operations.dumps.dump_export import copy_database, open_copy, save_dump
 from colonnade.remote.connection import Remote
 from colonnade.remote.waiting import waiting_for
@@ -90,39 +90,48 @@ class ExactDump:
 
 async def export_exactly(copy: Remote, primary: Remote, app: str, folder: Path, log: Log) -> ExactDump:
     """Writes the dump's files into the folder, and warns of what they lack."""
+
+    async def save(options: str, file: Path) -> None:
+        await save_dump(copy, f"{AS_POSTGRES} pg_dump -h {COPY_SOCKETS} -Fc {options} {IMPORT_DATABASE}", file)
+
     original, relations = await open_copy(copy, app, log)
-    traits = Traits(**json.loads(await original.ask(DESCRIBE)))
-    if traits.subscriptions:
-        log(f"warning: subscriptions are not restored: {', '.join(traits.subscriptions)}")
-    if traits.prepared:
-        log(f"warning: transactions that were prepared then are rolled back: {', '.join(traits.prepared)}")
-    cron_jobs = await original.records("SELECT to_json(job) FROM cron.job") if CRON in traits.extensions else []
     superusers = await site_database(primary, "postgres").records(SUPERUSERS)
-    roles = {"app": app, "superusers": json.dumps(superusers)}
-    loaders = dict(await original.records(LOADERS, **roles))
-    owners = Owners(**json.loads(await original.ask(OWNERS, loaders=json.dumps(loaders), **roles)))
-    dump = ExactDump(folder, traits, owners, superusers, loaders, relations.filled_views, cron_jobs)
+    dump = await describe_exactly(original, relations, app, superusers, folder)
+    if dump.traits.subscriptions:
+        log(f"warning: subscriptions are not restored: {', '.join(dump.traits.subscriptions)}")
+    if dump.traits.prepared:
+        log(f"warning: transactions that were prepared then are rolled back: {', '.join(dump.traits.prepared)}")
     await original.ask(SET_ASIDE, app=app, aside=IMPORT_DATABASE)
     with waiting_for(server_lines(log), app, "the dump"):
-        await _save_files(copy, dump)
+        await dump_exactly(copy_database(copy, IMPORT_DATABASE), dump, save)
     return dump
 
 
-async def _save_files(copy: Remote, dump: ExactDump) -> None:
-    """Dumps the schema, and the rows of tables and materialized views. Alters the copy's database to do so."""
-    database = copy_database(copy, IMPORT_DATABASE)
+async def describe_exactly(
+    original: Database, relations: Relations, owner: str, superusers: list[str], folder: Path
+) -> ExactDump:
+    """Reads what the load needs beside the files. `owner` is the role that will load the objects of the app."""
+    traits = Traits(**json.loads(await original.ask(DESCRIBE)))
+    cron_jobs = await original.records("SELECT to_json(job) FROM cron.job") if CRON in traits.extensions else []
+    roles = {"app": owner, "superusers": json.dumps(superusers)}
+    loaders = dict(await original.records(LOADERS, **roles))
+    owners = Owners(**json.loads(await original.ask(OWNERS, loaders=json.dumps(loaders), **roles)))
+    return ExactDump(folder, traits, owners, superusers, loaders, relations.filled_views, cron_jobs)
+
+
+async def dump_exactly(database: Database, dump: ExactDump, save: Callable[[str, Path], Awaitable[None]]) -> None:
+    """Dumps the schema, and the rows of tables and materialized views. Alters the database to do so.
+
+    `save` runs pg_dump with the given options into the given file.
+    """
+    # pg_cron refuses a database with another name than the app's.
+    options = f"--encoding=UTF8 --no-subscriptions --exclude-extension={CRON}"
     await database.ask(PIN_SEARCH_PATH, marker=MARKER)
     await database.ask(MARK_CONSTRAINTS, valid="false", kept="[]")
-    await save_dump(copy, _pg_dump("--schema-only"), dump.schema)
+    await save(f"{options} --schema-only", dump.schema)
 
     views = json.dumps(dump.filled_views)
     await database.ask(PLAIN_COLUMNS)
     await database.ask(DROP_VIEW_RULES, views=views)
     await database.ask(MARK_VIEWS, views=views, kind="r")
-    await save_dump(copy, _pg_dump("--section=data"), dump.rows)
-
-
-def _pg_dump(*options: str) -> str:
-    # pg_cron refuses a database with another name than the app's.
-    words = ("-Fc", "--encoding=UTF8", "--no-subscriptions", f"--exclude-extension={CRON}", *options)
-    return f"{AS_POSTGRES} pg_dump -h {COPY_SOCKETS} {shlex.join(words)} {IMPORT_DATABASE}"
+    await save(f"{options} --section=data", dump.rows)

@@ -10,13 +10,14 @@ import json
 import shlex
 from collections.abc import Collection, Sequence
 from dataclasses import asdict, dataclass, field
+from itertools import chain
 from pathlib import Path
 
 from colonnade.components.shared.postgres.extensions import TIMESCALE
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, IMPORT_DATABASE, SOCKETS
 from colonnade.components.shared.programs import script
 from colonnade.errors import UserError
-from colonnade.model.app import App
+from colonnade.model.app import App, Reader
 from colonnade.model.progress import Log, silent
 from colonnade.model.scripts import shell_script, sql_script
 from colonnade.operations.dumps.ask_database import Database, site_database
@@ -25,6 +26,7 @@ from colonnade.operations.dumps.dump_files import unpacked
 from colonnade.operations.dumps.exact_export import MARK_CONSTRAINTS, MARK_VIEWS, MARKER, PLAIN_COLUMNS, ExactDump
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.login import unreachable
+from colonnade.remote.waiting import wait_for_all
 
 MISSING_ROLES = sql_script("operations/dumps", "exact-missing-roles")
 LACKING_RIGHTS = sql_script("operations/dumps", "exact-lacking-rights")
@@ -42,7 +44,9 @@ OTHER_WAYS = "restore all apps, without --app; or copy rows back from: colonnade
 
 async def load_exactly(primary: Remote, app: App, dump: ExactDump, log: Log) -> None:
     """Fills the import's database. Raises UserError with what PostgreSQL says."""
-    await _Load(primary, app, dump, log).run()
+    await Load(
+        site_database(primary, IMPORT_DATABASE), IMPORT_DATABASE, app.name, dump, log, app.database.readers
+    ).run()
 
 
 async def load_cron_jobs(primary: Remote, app: App, dump: ExactDump) -> None:
@@ -52,17 +56,20 @@ async def load_cron_jobs(primary: Remote, app: App, dump: ExactDump) -> None:
 
 
 @dataclass(frozen=True)
-class _Load:
-    primary: Remote
-    app: App
+class Load:
+    """Fills an empty database from files on this computer."""
+
+    database: Database
+    name: str
+    owner: str
+    """The app's user."""
     dump: ExactDump
     log: Log
+    readers: Sequence[Reader] = ()
+    jobs: int = 1
+    """Sessions that build indexes."""
     lent_rights: list[str] = field(default_factory=list)
     """What the app's user may do only during the load, such as `CREATE ON SCHEMA audit`."""
-
-    @property
-    def database(self) -> Database:
-        return site_database(self.primary, IMPORT_DATABASE)
 
     async def run(self) -> None:
         """Loads the schema and the rows, gives each object its owner and privileges, and builds the indexes."""
@@ -80,7 +87,7 @@ class _Load:
         await self._load_objects(schema.after_rows)
         await self.database.ask(MARK_CONSTRAINTS, valid="true", kept=json.dumps(traits.not_valid))
 
-        await self._run_each([f'REVOKE {right} FROM "{self.app.name}"' for right in self.lent_rights])
+        await self._run_each([f'REVOKE {right} FROM "{self.owner}"' for right in self.lent_rights])
         await self._run_each(self.dump.owners.statements)
         await self._load(self.dump.schema, SUPERUSER, schema.last)
         await self._load(self.dump.rows, SUPERUSER, rows.last)
@@ -110,8 +117,8 @@ class _Load:
     async def _lend_rights(self) -> None:
         """Lets the app's user create objects that are in a superuser's schema, or refer to a superuser's objects."""
         schemas = json.dumps(self.dump.owners.writable_schemas)
-        rights = await self.database.records(LACKING_RIGHTS, app=self.app.name, schemas=schemas)
-        await self._run_each([f'GRANT {right} TO "{self.app.name}"' for right in rights])
+        rights = await self.database.records(LACKING_RIGHTS, app=self.owner, schemas=schemas)
+        await self._run_each([f'GRANT {right} TO "{self.owner}"' for right in rights])
         self.lent_rights.extend(rights)
 
     async def _load_rows(self, rows: Entries) -> None:
@@ -122,7 +129,7 @@ class _Load:
         await database.ask(MARK_FOREIGN_KEYS, enabled="D")
         await database.ask(MARK_VIEWS, views=views, kind="r")
 
-        for role in (self.app.name, SUPERUSER):
+        for role in (self.owner, SUPERUSER):
             await self._load(self.dump.rows, role, rows.numbers_of(role))
 
         await database.ask(MARK_VIEWS, views=views, kind="m")
@@ -131,7 +138,8 @@ class _Load:
 
     async def _build_indexes(self) -> None:
         """Builds the indexes and the statistics, and warns of each that the rows do not allow."""
-        for index, is_valid, error in await self.database.records(BUILD_INDEXES):
+        sessions = [self.database.records(BUILD_INDEXES, job=str(job), jobs=str(self.jobs)) for job in range(self.jobs)]
+        for index, is_valid, error in chain(*await wait_for_all(sessions)):
             if is_valid:
                 self.log(f"warning: the index {index} checks new rows, but old rows violate it, as they did then")
             else:
@@ -143,7 +151,7 @@ class _Load:
 
     async def _limit_readers(self) -> None:
         """Gives the readers the tables of today's spec, since a table may have left their lists after the moment."""
-        if tables := {reader.role: reader.tables for reader in self.app.database.readers}:
+        if tables := {reader.role: reader.tables for reader in self.readers}:
             await self.database.ask(script("databases", "grant-readers.sql"), readers=json.dumps(tables))
 
     async def _run_each(self, statements: Sequence[str]) -> None:
@@ -151,9 +159,9 @@ class _Load:
             await self.database.ask(EACH_STATEMENT, statements=json.dumps(statements))
 
     async def _read_entries(self, file: Path, superusers: Collection[str]) -> Entries:
-        listing = await self._feed(f"{AS_POSTGRES} pg_restore --list", b"", file)
+        listing = await self.feed(f"{AS_POSTGRES} pg_restore --list {self.options(file)}", b"", file)
         schemas = await self.database.records(SCHEMAS)
-        return sort_entries(listing, self.app.name, superusers, schemas, self.dump.loaders)
+        return sort_entries(listing, self.owner, superusers, schemas, self.dump.loaders)
 
     async def _load(self, file: Path, role: str, entries: Sequence[str]) -> None:
         """Loads these entries of the file as the role. The app's user owns all that it loads."""
@@ -163,21 +171,24 @@ class _Load:
             "operations/dumps",
             "exact-load",
             ROLE=role,
-            OPTIONS="" if role == SUPERUSER else "--no-owner",
-            DATABASE=IMPORT_DATABASE,
-            SOCKETS=SOCKETS,
+            OPTIONS=f"{'' if role == SUPERUSER else '--no-owner'} {self.options(file)}",
+            DATABASE=self.name,
         )
         command = f"{AS_POSTGRES} /bin/bash --norc -c {shlex.quote(words)}"
-        await self._feed(command, f"{' '.join(entries)}\n".encode(), file)
+        await self.feed(command, f"{' '.join(entries)}\n".encode(), file)
 
-    async def _feed(self, command: str, head: bytes, file: Path) -> str:
+    def options(self, file: Path) -> str:
+        """Returns the options that tell pg_restore where the database and the file are."""
+        return f"-h {SOCKETS}"
+
+    async def feed(self, command: str, head: bytes, file: Path) -> str:
         """Runs the command with `head` and the unpacked file as its input. Returns its output, or raises UserError."""
-        result = Result(*await self.primary.feed(command, head, unpacked(file), silent))
+        result = Result(*await self.database.remote.feed(command, head, unpacked(file), silent))
         if result.status < 0:
             lost = "the connection was lost; nothing was changed"
-            raise unreachable(self.primary.server, lost, "run the command again")
+            raise unreachable(self.database.remote.server, lost, "run the command again")
         if result.status:
             problem = "its database of that moment cannot be loaded alone; nothing was changed"
             detail = result.errors.decode(errors="replace")[-2000:]
-            raise UserError(self.app.spec_name, problem, OTHER_WAYS, detail=detail)
+            raise UserError(self.owner, problem, OTHER_WAYS, detail=detail)
         return result.output.decode(errors="replace")

@@ -13,7 +13,6 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from datetime import UTC, datetime
 
 from colonnade.errors import Exit, UserError
-from colonnade.model.postgres import RECORD, require_supported
 from colonnade.model.progress import Log, silent
 from colonnade.model.site import Site
 from colonnade.model.vault import Vault
@@ -51,15 +50,9 @@ async def site_lock(
     async with majority_lock(site, fleet, verb, wait, log=log, stops=stops):
         if site.partner and May.ON_STANDBY not in may:
             await require_serving(fleet)
-        checks = [require_newest(site, vault, fleet), require_supported_postgres(fleet)]
+        checks = [require_newest(site, vault, fleet)]
         await wait_for_all(checks if May.DURING_RESTORE in may else [*checks, require_no_restore(site, fleet)])
         yield
-
-
-async def require_supported_postgres(fleet: Fleet) -> None:
-    """Raise UserError if a server that answers records a version of PostgreSQL that this release cannot run."""
-    answers, _ = await fleet.run_on(lambda remote: remote.run(f"cat {RECORD}"))
-    require_supported({name: answer.text.strip() for name, answer in answers.items() if not answer.status})
 
 
 @asynccontextmanager

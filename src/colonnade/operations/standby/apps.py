@@ -62,6 +62,10 @@ async def load_release(servers: SiteServers, app: App, scratch: Path) -> Saved |
     return Saved(bundle, first_saved(app.name, bundle.release, times), times[f"{app.name}.json"])
 
 
+def release_names(saved: Mapping[App, Saved | None]) -> list[str]:
+    return [f"{app.name}={of_app.bundle.release if of_app else ''}" for app, of_app in saved.items()]
+
+
 async def find_unsaved(servers: SiteServers, member: str, saved: Mapping[App, Saved | None]) -> dict[App, str]:
     """Returns the releases that were live by this member's database, and that the bucket has not got."""
     noted = await ask(servers.fleet.remotes[member], read_live_releases, servers.layout.postgres.bin)

@@ -22,6 +22,7 @@ class Step(Enum):
     CHECK_PLANNED = auto()
     WIND_DOWN = auto()
     STOP_SERVING = auto()
+    CONVERT = auto()
     RELEASE_PARTNER = auto()
     # After a loss.
     REPLAY_ARCHIVE = auto()
@@ -110,7 +111,7 @@ def _new_takeover(situation: Situation, request: Request) -> list[Step]:
     else:
         _require_both(situation)
         prepare = [Step.FETCH_RELEASES, Step.CHECK_PLANNED, Step.APPLY, Step.SEND_RELEASES]
-        stop, wait = [Step.STOP_SERVING] if partner.is_marked else [Step.WIND_DOWN, Step.STOP_SERVING], []
+        stop, wait = [*([] if partner.is_marked else [Step.WIND_DOWN]), Step.STOP_SERVING, Step.CONVERT], []
     decide = [*before, *stop, Step.RECORD, *after, Step.INFORM_PARTNER]
     return [
         *prepare,
@@ -235,7 +236,7 @@ def way_out(situation: Situation, request: Request, remaining: list[Step]) -> st
     if request.lost:
         needs_bucket = step in (Step.REPLAY_ARCHIVE, Step.FETCH_RELEASES, Step.RECORD) and not request.without_bucket
         return _joined(AGAIN, _WITHOUT_BUCKET) if needs_bucket else ""
-    has_paused = step in (Step.WIND_DOWN, Step.STOP_SERVING, Step.RECORD)
+    has_paused = step in (Step.WIND_DOWN, Step.STOP_SERVING, Step.CONVERT, Step.RECORD)
     return _joined(AGAIN, _call_off_hint(situation)) if has_paused else _to_call_off(situation)
 
 

@@ -17,6 +17,7 @@ from colonnade.operations.backup.server_programs import find_target
 from colonnade.operations.restore.replace_database import STOP, DatabaseReplacement
 from colonnade.operations.sequences.stopped_database import advance_counters
 from colonnade.operations.sequences.targets import Former
+from colonnade.operations.standby import upgrade
 from colonnade.operations.standby.choices import lacks_segment, most_advanced
 from colonnade.operations.standby.following import LOGS, PATIENCE, Pace, await_followers, watch_followers
 from colonnade.operations.standby.site_servers import SiteServers
@@ -82,7 +83,10 @@ async def choose_primary(servers: SiteServers) -> float:
         if not followers.keys() - problems.keys():
             raise UserError(name, problem, f"{LOGS}; {RESTORE}")
         servers.session.log(f"warning: {name}: {problem}")
-    name = most_advanced(followers)
+    # In a planned takeover all have the last commit.
+    name = (
+        converted if (converted := await upgrade.converted_server(servers)) in followers else most_advanced(followers)
+    )
     choice: Choice = {"timeline": followers[name]["timeline"], "replayed": followers[name]["replayed"]}
     await ask(servers.databases.remotes[name], write_choice, choice)
     return followers[name]["replayed"]
@@ -119,6 +123,9 @@ async def start_database(servers: SiteServers, *, has_lost_commits: bool) -> Non
         if not isinstance(line, WaitLine):
             servers.session.log(line)
 
+    # After a loss, the conversion waits for the last WAL that the bucket may get.
+    if primary in await upgrade.with_older_data(servers) and primary != await upgrade.converted_server(servers):
+        await upgrade.convert_for_takeover(servers, primary)
     replacement = DatabaseReplacement(servers.layout, databases, primary, log, f"{AGAIN}; {RESTORE}")
     await databases.require(STOP, "the database does not stop", replacement.replicas)
     await databases.require(STOP, "the database does not stop", (primary,))

@@ -26,7 +26,7 @@ from colonnade.operations.rehearse.rehearse import running_copy
 from colonnade.operations.restore.unsaved_releases import find_unsaved_releases
 from colonnade.operations.serving_site import partner_session, require_partner
 from colonnade.operations.session import Session
-from colonnade.operations.standby import apps
+from colonnade.operations.standby import apps, upgrade
 from colonnade.operations.standby.checks import accept_obstacles, has_errors, read_obstacles
 from colonnade.operations.standby.following import require_following
 from colonnade.operations.standby.site_servers import SiteServers
@@ -53,11 +53,14 @@ async def rehearse_takeover(session: Session, *, ignore_checks: bool = False) ->
             with servers.waiting(f"the releases of {partner.name} from the bucket"):
                 saved = {app: await apps.load_release(servers, app, Path(scratch)) for app in session.site.apps}
             shipped = await apps.ship(servers, saved)
-        sending, starts = perf_counter() - started, {}
+        sending, starts, converted = perf_counter() - started, {}, None
         await _warn_of_other_releases(session)
         async with AsyncExitStack() as stack:
             with servers.waiting("the copy of the database"):
-                copy = await stack.enter_async_context(running_copy(servers.first_database, session.log))
+                if await upgrade.with_older_data(servers):
+                    copy, converted = await stack.enter_async_context(upgrade.converted_copy(servers))
+                else:
+                    copy = await stack.enter_async_context(running_copy(servers.first_database, session.log))
             for release in shipped:
                 if release.app.disk:
                     session.log(f"{release.app.spec_name} is not started, because it would write to its disk")
@@ -69,7 +72,9 @@ async def rehearse_takeover(session: Session, *, ignore_checks: bool = False) ->
                         await worker.migrate(copy)
                     starts[f"{release.app.spec_name}, release {worker.release}"] = await worker.time_start(copy)
         require_following(partner.name, await servers.followers())
-    return Rehearsal(sending, starts)
+        if converted:
+            await upgrade.note_rehearsed(copy, apps.release_names(saved))
+    return Rehearsal(sending, starts, converted)
 
 
 async def _warn_of_other_releases(session: Session) -> None:

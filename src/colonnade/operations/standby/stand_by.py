@@ -25,6 +25,7 @@ from colonnade.operations.standby.decide import stage_of_standby
 from colonnade.operations.standby.following import LOGS, Pace, await_followers, lacks_recent_commit
 from colonnade.operations.standby.pair import open_pair
 from colonnade.operations.standby.site_servers import SiteServers
+from colonnade.operations.standby.upgrade import require_can_follow
 from colonnade.remote.fleet import open_fleet
 
 VERB = "stand-by"
@@ -36,6 +37,7 @@ async def stand_by(session: Session, *, yes: bool = False) -> float:
     async with open_pair(session, VERB) as pair:
         servers, (situation, _) = pair.own, await pair.settle()
         stage = stage_of_standby(situation)
+        await require_can_follow(servers, pair.partner)
         keepers = await _with_own_commits(servers)
         await _confirm(servers, keepers, yes)
         if situation.takeover:

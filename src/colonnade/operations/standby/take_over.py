@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import tempfile
 from collections.abc import Awaitable, Callable, Iterable
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from time import time
@@ -21,7 +21,7 @@ from colonnade.operations.deploy.saved.release_terms import needs_migration
 from colonnade.operations.opening.opening import lock_site
 from colonnade.operations.serving_site import require_partner
 from colonnade.operations.session import Session
-from colonnade.operations.standby import apps, hand_over, promotion, texts
+from colonnade.operations.standby import apps, hand_over, promotion, texts, upgrade
 from colonnade.operations.standby.caches import empty_caches
 from colonnade.operations.standby.checks import accept_obstacles, read_obstacles
 from colonnade.operations.standby.choices import most_advanced
@@ -133,7 +133,15 @@ class _Run:
             accept_obstacles(new, await read_obstacles(new, with_follower=False), ignore=self.request.ignore_checks)
             await apps.require_live(old, require_partner(new.session), self.saved)
             await preview_apply(new.session)
-        await self._confirm(texts.before_planned(new.site, partner.name))
+            if conversion := await self._announce_conversion():
+                await upgrade.require_rehearsed(new, apps.release_names(self.saved))
+        await self._confirm([*texts.before_planned(new.site, partner.name), *conversion])
+
+    async def _announce_conversion(self) -> list[str]:
+        """Returns a line for the operator if the partner has an older PostgreSQL."""
+        if not await upgrade.with_older_data(self.new):
+            return []
+        return [texts.before_conversion(self.new.layout.postgres.version, self.old.site.name)]
 
     async def check_lost(self) -> None:
         """Checks this site for a takeover from a lost partner, and asks for confirmation. Thaws it on an error."""
@@ -144,6 +152,7 @@ class _Run:
                 await preview_apply(new.session)
                 obstacles = await read_obstacles(new, with_follower=False)
                 unsaved = await apps.find_unsaved(new, most_advanced(followers), self.saved)
+                conversion = await self._announce_conversion()
             accept_obstacles(new, obstacles, ignore=True)
             for app, live in unsaved.items():
                 instead = saved.bundle.release if (saved := self.saved[app]) else ""
@@ -152,7 +161,9 @@ class _Run:
                 self.log(texts.without_bucket(partner.name, problem))
                 self.log(texts.ONLY_IN_BUCKET)
             replayed = max(follower["replayed"] for follower in followers.values())
-            await self._confirm(texts.before_lost(new.site, partner.name, replayed, time(), partner.running))
+            await self._confirm(
+                [*texts.before_lost(new.site, partner.name, replayed, time(), partner.running), *conversion]
+            )
         except BaseException:
             await promotion.thaw(new)
             raise
@@ -191,6 +202,24 @@ class _Run:
 
     async def forget_old_state(self) -> None:
         await asyncio.gather(empty_caches(self.new), apps.skip_missed_jobs(self.new))
+        if await upgrade.with_older_data(self.new):
+            # It is from a planned takeover, and the partner may have served again since.
+            await upgrade.discard_conversion(self.new)
+
+    async def convert(self) -> None:
+        """Converts the data of an older PostgreSQL. After a failure, the old site serves again."""
+        if not await upgrade.with_older_data(self.new):
+            return
+        try:
+            await upgrade.convert_for_takeover(self.new)
+        except UserError:
+            # Both locks are held, so no record can have changed since the situation was read.
+            if not self.situation.is_chosen:
+                await hand_over.call_off(self.old, self.new)
+                self.log(f"{self.old.site.name} serves again, and has lost nothing")
+                with suppress(UserError):
+                    await upgrade.discard_conversion(self.new)
+            raise
 
     async def begin(self) -> None:
         """Marks on the new site that the takeover has begun."""
@@ -330,6 +359,7 @@ ACTIONS: dict[Step, Callable[[_Run], Awaitable[None]]] = {
     Step.CHECK_PLANNED: _Run.check_planned,
     Step.WIND_DOWN: lambda run: hand_over.wind_down(run.old, run.new),
     Step.STOP_SERVING: lambda run: hand_over.stop_serving(run.old, run.new),
+    Step.CONVERT: _Run.convert,
     Step.RELEASE_PARTNER: _Run.release_partner,
     Step.REPLAY_ARCHIVE: lambda run: promotion.replay_archive(run.new, run.old.site.name),
     Step.TRY_REPLAY: lambda run: promotion.try_replay(run.new, run.old.site.name),

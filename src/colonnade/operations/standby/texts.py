@@ -11,6 +11,7 @@ from colonnade.errors import UserError
 from colonnade.model.custom_domains import apps_with_custom_domains
 from colonnade.model.durations import describe_length
 from colonnade.model.site import Site, is_ipv6
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.programs.standby.standby_watch import EVERY
 from colonnade.operations.restore.moments import describe_moment
 from colonnade.operations.standby.decide import Step
@@ -33,6 +34,7 @@ WAITS = {
     Step.FREEZE: "the database to stop following",
     Step.FORGET_OLD_STATE: "Valkey to be emptied",
     Step.STOP_SERVING: "{old} to stop, and to hand over its last commits",
+    Step.CONVERT: "the database to be ready for this site's PostgreSQL",
     Step.STOP_PARTNER: "{old} to stop",
     Step.RECORD: "the takeover to be recorded",
     Step.INFORM_PARTNER: "{old} to learn of the takeover",
@@ -47,16 +49,31 @@ WAITS = {
 
 
 @dataclass(frozen=True)
+class Converted:
+    """What a conversion to a newer PostgreSQL has taken."""
+
+    version: str
+    seconds: float
+    room: int
+    """Bytes."""
+
+
+@dataclass(frozen=True)
 class Rehearsal:
     sending: float
     """Seconds from the bucket to the servers, for all releases."""
     starts: Mapping[str, float]
     """Seconds until each app answered."""
+    converted: Converted | None = None
 
 
 def after_rehearsal(site: str, rehearsal: Rehearsal) -> Iterator[str]:
     """Yields the result of a rehearsal: each app's start time, and the expected outage of a takeover."""
     outage = DATABASE_SECONDS + sum(rehearsal.starts.values())
+    if converted := rehearsal.converted:
+        outage += converted.seconds
+        took = f"{converted.seconds:.0f} s, and {format_size(converted.room)} of disk beside the follower"
+        yield f"The conversion to PostgreSQL {converted.version} took {took}. It lacks no extension and no setting."
     yield from (f"{app}: answers on the copy after {seconds:.1f} s" for app, seconds in rehearsal.starts.items())
     yield f"{site} can take over. Planned, visitors would get the maintenance page for about {outage:.0f} s."
     yield f"With --lost it would serve after about {rehearsal.sending + FENCE_SECONDS + outage:.0f} s, plus DNS."
@@ -68,6 +85,10 @@ def before_planned(new: Site, old: str) -> Iterator[str]:
     yield f"{new.name} takes over from {old}. No write is lost, and the keys in Valkey are copied."
     yield "Processes and jobs finish their work first. Then visitors get the maintenance page until the apps run here."
     yield from _left_behind(new, old)
+
+
+def before_conversion(version: str, old: str) -> str:
+    return f"The database is converted to PostgreSQL {version}, while visitors wait. Afterwards {old} cannot follow."
 
 
 def before_lost(new: Site, old: str, replayed: float, now: float, answering: Collection[str]) -> Iterator[str]:

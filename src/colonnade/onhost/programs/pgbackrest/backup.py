@@ -23,7 +23,7 @@ from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 from colonnade.onhost.lib.repository import repeat_throttled
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.lib.void_backups import is_void
-from colonnade.onhost.programs.pgbackrest.commands import log, refused_write
+from colonnade.onhost.programs.pgbackrest.commands import log
 from colonnade.onhost.programs.pgbackrest.damage import (
     confirm_damage,
     describe_damage,
@@ -48,6 +48,7 @@ from colonnade.onhost.programs.pgbackrest.keeper import (
     repository_lock,
 )
 from colonnade.onhost.programs.pgbackrest.other_history import has_other_history
+from colonnade.onhost.programs.pgbackrest.storage import refused_write
 
 # In the state folder. `colonnade backup now --full` writes it.
 FULL_DUE = "full-due"
@@ -95,7 +96,7 @@ def back_up(settings: Settings, wanted: str) -> bool:
     if os.path.exists(f"{settings['state']}/{FULL_DUE}"):
         wanted = "full"
     # With a bucket that refuses writes, pgBackRest would wait for the archive for half an hour.
-    if not settings["folder"] and refused_write(*command(settings)):
+    if not settings["folder"] and refused_write():
         raise BackupError("the bucket refuses writes: check its quota and the rights of its key")
     if writes_other_history(settings):
         raise BackupError(f"{OTHER_HISTORY}: {NEW_ARCHIVE}")

@@ -4,13 +4,10 @@ from __future__ import annotations
 
 import os
 import re
-import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import time
-from typing import IO, Literal
 
 from colonnade.onhost.lib.commands import shell_status
 from colonnade.onhost.lib.repository import read_text, run_pgbackrest
@@ -20,9 +17,9 @@ PERCENTAGE = re.compile(r"(\d+)[\d.]*%\)")
 ROUTINE = re.compile(r" P\d+ +(DETAIL|INFO): ")
 
 
-def call_pgbackrest(*words: str, check: bool = True, source: IO[bytes] | None = None) -> bool:
+def call_pgbackrest(*words: str, check: bool = True, stdout: int | None = None) -> bool:
     """Like `call`, but repeats a command that the storage has throttled. Returns whether the command succeeded."""
-    done = run_pgbackrest(*words, source=source, stdout=None, timeout=None)
+    done = run_pgbackrest(*words, stdout=stdout, timeout=None)
     os.write(2, done.stderr)
     if check and done.returncode:
         sys.exit(shell_status(done.returncode))
@@ -35,24 +32,6 @@ def pgbackrest_output(*words: str) -> str:
         return read_text(*words)
     except subprocess.SubprocessError as error:
         sys.exit(str(error))
-
-
-def put_file(*words: str, content: IO[bytes]) -> None:
-    """Runs `repo-put` with this content, which waits in a file in case the command must be repeated."""
-    # /tmp is in memory, and a release can be large.
-    with tempfile.TemporaryFile(dir="/var/tmp") as file:
-        shutil.copyfileobj(content, file)
-        file.flush()
-        call_pgbackrest(*words, source=file)
-
-
-def refused_write(*pgbackrest: str) -> Literal["put", "remove"] | None:
-    """Puts a file into the repository of this command line, and removes the file. Returns the step that has failed."""
-    # Any small file will do, and this one needs no room on the disk.
-    with open("/etc/debian_version", "rb") as source:
-        if not call_pgbackrest(*pgbackrest, "--raw", "repo-put", "write-test", check=False, source=source):
-            return "put"
-    return None if call_pgbackrest(*pgbackrest, "repo-rm", "write-test", check=False) else "remove"
 
 
 def log(line: str) -> None:

@@ -5,6 +5,7 @@ A follower's data stays until the backup has started.
 `follow run` becomes the PostgreSQL that replays the partner's archive.
 `follow checkpoint` lets that PostgreSQL write what it has replayed.
 `follow promote TIMELINE` and `follow replica` end it, and leave data for the next primary or for a replica.
+`follow packages` installs what the follower needs if the partner has an older PostgreSQL.
 `follow last-wal` archives the rest of a former primary's WAL, and prints the timeline and where its commits end.
 """
 
@@ -19,8 +20,10 @@ from contextlib import suppress
 
 from colonnade.onhost.lib.commands import call, output, succeeds
 from colonnade.onhost.lib.files import flush, remove, rename, write_atomically
+from colonnade.onhost.lib.own_files import beside_launcher
 from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.standby_paths import (
+    CONVERTED,
     DISPENSABLE,
     EXPORTS,
     FOLLOWER,
@@ -34,6 +37,7 @@ from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.lib.wal import history_name, parse_position, timeline_of
 from colonnade.onhost.programs.pgbackrest.alone import OwnData, require_no_patroni
 from colonnade.onhost.programs.pgbackrest.commands import log, pgbackrest_output
+from colonnade.onhost.programs.pgbackrest.followed_version import install_followed_version
 from colonnade.onhost.programs.pgbackrest.replay import LIMITS, begin_program
 from colonnade.onhost.steps.kept_data import discard_kept, keep_data, kept_kind, put_back
 
@@ -45,6 +49,9 @@ PAGE_HEADER = 40
 
 def main(*words: str) -> None:
     data = OwnData(begin_program())
+    if words == ("packages",):
+        install_followed_version(data)
+        return
     if not os.path.exists(STANDS_BY):
         sys.exit("this site serves")
     if words != ("run",):
@@ -60,10 +67,12 @@ def main(*words: str) -> None:
             promote(data, int(timeline))
         case ["replica"]:
             stop_following()
+            if data.is_older:
+                replace_data(data, None)
         case ["last-wal"]:
             archive_last_wal(data)
         case _:
-            sys.exit("usage: follow restore|run|checkpoint|promote TIMELINE|replica|last-wal")
+            sys.exit("usage: follow restore|run|checkpoint|promote TIMELINE|replica|packages|last-wal")
 
 
 def own_pgbackrest(data: OwnData) -> tuple[str, ...]:
@@ -82,6 +91,7 @@ def restore(data: OwnData) -> None:
         keep_data(data.folder, "member")
     remove(FOLLOWS)
     flush(STATE)
+    call(beside_launcher("convert"), "stop")
     if os.path.exists(f"{data.folder}/PG_VERSION") and not os.path.exists(DISPENSABLE):
         export_databases(data)
     write_atomically(DISPENSABLE, "\n")
@@ -123,6 +133,7 @@ def restore_backup(data: OwnData, label: str) -> None:
     """Restores a backup, and replays its own WAL. Ends the program if the data does not become consistent."""
     remove(f"{data.folder}/postmaster.pid")
     data.restore_files("--delta", "--type=default", "--target-timeline=current", f"--set={label}")
+    install_followed_version(data)
     # After a takeover they would make a replica read this site's own archive, and Patroni take the partner's settings.
     call(*AS_POSTGRES, "sed", "-i", r"/^restore_command\|^recovery_target/d", f"{data.folder}/postgresql.auto.conf")
     remove(f"{data.folder}/patroni.dynamic.json")
@@ -177,6 +188,7 @@ def become_follower(data: OwnData) -> None:
         hot_standby="on",
         unix_socket_directories=FOLLOWER_SOCKETS,
         hba_file=f"{data.folder}/pg_hba.conf",
+        ident_file=f"{data.folder}/pg_ident.conf",
         primary_conninfo="",
         primary_slot_name="",
         recovery_target_timeline="latest",
@@ -197,13 +209,31 @@ def stop_following() -> None:
 
 def promote(data: OwnData, timeline: int) -> None:
     """Ends the follower's recovery on a timeline that this site has not used, and marks a full backup as due."""
+    if data.is_older and not os.path.exists(CONVERTED):
+        sys.exit(f"the data of PostgreSQL {data.version} has not been converted")
     stop_following()
+    if os.path.exists(CONVERTED):
+        # A new database has an archive of its own.
+        remove(OWN_TIMELINE)
+        replace_data(data, CONVERTED)
     # PostgreSQL takes the first timeline without a history file, and that must be new in this site's own folder too.
     with suppress(FileNotFoundError), open(OWN_TIMELINE) as file:
         for taken in range(timeline + 1, timeline_of(file.read().strip() or "0") + 1):
             call(*AS_POSTGRES, "touch", f"{data.folder}/pg_wal/{history_name(taken)}")
     end_recovery(data, timeline)
     call(*AS_POSTGRES, "touch", data.settings["full_due"])
+
+
+def replace_data(data: OwnData, successor: str | None) -> None:
+    """Puts a folder in the place of the data, or an empty folder. An interruption leaves no part of either there."""
+    discarded = f"{data.folder}.discarded"
+    call("rm", "-rf", discarded)
+    with suppress(FileNotFoundError):
+        rename(data.folder, discarded)
+    if successor:
+        rename(successor, data.folder)
+    call("install", "-d", "-o", "postgres", "-g", "postgres", "-m", "700", data.folder)
+    call("rm", "-rf", discarded)
 
 
 def archive_last_wal(data: OwnData) -> None:

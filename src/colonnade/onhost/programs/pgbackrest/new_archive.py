@@ -12,9 +12,10 @@ import sys
 
 from colonnade.onhost.lib.commands import call
 from colonnade.onhost.programs.pgbackrest.alone import OwnData, require_no_patroni
-from colonnade.onhost.programs.pgbackrest.commands import pgbackrest_output, refused_write
+from colonnade.onhost.programs.pgbackrest.commands import pgbackrest_output
 from colonnade.onhost.programs.pgbackrest.replay import begin_program
 from colonnade.onhost.programs.pgbackrest.restore import PGBACKREST, change_identifier
+from colonnade.onhost.programs.pgbackrest.storage import refused_write
 
 
 def main(*words: str) -> None:
@@ -32,8 +33,7 @@ def main(*words: str) -> None:
 
 def check(data: OwnData) -> None:
     """Exits with a reason unless a new archive can begin for this server's data."""
-    # A keeper on another server admits only requests that name the stanza, and pgBackRest 2.55 removes no file there.
-    if refused_write(*PGBACKREST, data.stanza) == "put":
+    if refused_write() == "put":
         sys.exit("the storage of the backups takes no writes: check its quota and the rights of its key")
     (info,) = json.loads(pgbackrest_output(*PGBACKREST, data.stanza, "--repo=1", "--output=json", "info"), strict=False)
     identifiers = [database["system-id"] for database in info["db"]]

@@ -55,8 +55,23 @@ class Replay:
     """A data folder of PostgreSQL into which a backup is restored."""
 
     def __init__(self, settings: Settings, folder: str) -> None:
-        self.settings, self.folder, self.bin = settings, folder, settings["bin"]
+        self.settings, self.folder = settings, folder
         self.stanza = f"--stanza={settings['stanza']}"
+
+    @property
+    def version(self) -> str:
+        """Returns the major version of the data, or "" if the folder has none."""
+        return text_or_empty(f"{self.folder}/PG_VERSION").strip()
+
+    @property
+    def bin(self) -> str:
+        """Returns the folder of the programs for the data."""
+        return f"/usr/lib/postgresql/{self.version}/bin" if self.version else self.settings["bin"]
+
+    @property
+    def is_older(self) -> bool:
+        """Returns whether the data is that of a partner with an older PostgreSQL than this site's."""
+        return self.bin != self.settings["bin"]
 
     def control(self, name: str) -> str:
         """Returns a value of pg_controldata, or an empty string."""

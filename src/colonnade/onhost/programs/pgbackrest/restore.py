@@ -22,8 +22,9 @@ from colonnade.onhost.lib.files import remove
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.lib.wal import history_name, number_of, parse_position, segment_at
 from colonnade.onhost.programs.pgbackrest.alone import OwnData, require_no_patroni
-from colonnade.onhost.programs.pgbackrest.commands import log, refused_write
+from colonnade.onhost.programs.pgbackrest.commands import log
 from colonnade.onhost.programs.pgbackrest.replay import begin_program
+from colonnade.onhost.programs.pgbackrest.storage import refused_write
 
 PGBACKREST = (*AS_POSTGRES, "pgbackrest")
 
@@ -71,7 +72,7 @@ def fetch_histories(data: OwnData) -> None:
 
 def renew_identity(data: OwnData) -> None:
     """Shuts all other servers out of the repository, unless the repository takes no writes."""
-    if (refused := refused_write(*PGBACKREST)) == "put":
+    if (refused := refused_write()) == "put":
         log("warning: the bucket takes no writes, so the old servers are not shut out of it: keep them off")
         return
     if refused:

@@ -7,7 +7,7 @@ import math
 import os
 import signal
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from subprocess import DEVNULL
 from typing import Any
@@ -103,13 +103,17 @@ class Copy(Replay):
         except Failed as failed:
             sys.exit(failed.problem)
 
-    def restore(self, *options: str) -> None:
-        """Restores a backup's files. The options are pgBackRest's, and say to which moment."""
+    def require_room(self, room_for: Callable[[int], int]) -> None:
+        """Ends the program unless the disk has the bytes that `room_for` returns for the database's size."""
         # du fails when a file of the running database vanishes, and still prints the sum.
         size = int(output("du", "-sB1", self.settings["data"], check=False).partition("\t")[0] or 0)
         disk = os.statvfs(DISK)
-        if (free := disk.f_bavail * disk.f_frsize) < (needed := room_for_copy(size)):
+        if (free := disk.f_bavail * disk.f_frsize) < (needed := room_for(size)):
             sys.exit(f"the copy needs {format_size(needed)}, and {format_size(free)} are free")
+
+    def restore(self, *options: str) -> None:
+        """Restores a backup's files. The options are pgBackRest's, and say to which moment."""
+        self.require_room(room_for_copy)
         call("install", "-d", "-o", "postgres", "-g", "postgres", "-m", "700", self.folder, self.spool)
         # With archiving on, the copy would write its own WAL into the site's archive. A restore empties its spool.
         paths = (f"--pg1-path={self.folder}", f"--spool-path={self.spool}", f"--lock-path={self.spool}")
@@ -130,7 +134,7 @@ class Copy(Replay):
         call(*self._in_unit(wal_unit), beside_launcher("fetch-wal"), "serve", self.folder, self.spool)
         show = (*AS_POSTGRES, f"{self.bin}/postgres", "-D", self.settings["data"], "-C")
         self.limits = self._raised({limit: int(output(*show, limit, check=False) or 0) for limit in LIMITS})
-        self._run_until_promoted(**parameters)
+        self.run_until_promoted(**parameters)
         call("systemctl", "stop", wal_unit)
 
     def make_room_for_dump(self, **parameters: object) -> None:
@@ -140,9 +144,9 @@ class Copy(Replay):
         if locks > self.limits["max_locks_per_transaction"]:
             self.limits["max_locks_per_transaction"] = locks
             call("systemctl", "stop", self.unit)
-            self._run_until_promoted(**parameters)
+            self.run_until_promoted(**parameters)
 
-    def _run_until_promoted(self, **parameters: object) -> None:
+    def run_until_promoted(self, **parameters: object) -> None:
         """Starts PostgreSQL and waits for its promotion, anew whenever limits must be raised. Exits on a failure."""
         while True:
             postmaster = self._start(*server_options(**self.limits, **parameters))

@@ -15,6 +15,8 @@ class Settings(TypedDict):
     partner_config: str | None
     data: str
     bin: str
+    packages: list[str]
+    """Of the server and the extensions, with `{version}`."""
     sockets: str
     spool: str
     hba: str

@@ -28,8 +28,18 @@ EXCEPTION
     WHEN OTHERS THEN INSERT INTO pg_temp.failures VALUES (index_id, SQLERRM);
 END $$;
 
-SELECT format('CALL pg_temp.build(%s)', indexrelid) FROM pg_index
-WHERE NOT indisready \gexec
+-- Session :'job' of :'jobs' takes its share of the tables. Two sessions on one table would deadlock.
+WITH ranked AS (
+    SELECT
+        oid,
+        row_number() OVER (ORDER BY pg_relation_size(oid) DESC, oid ASC) AS place
+    FROM pg_class
+    WHERE relkind IN ('r', 'm') AND oid >= 16384 AND relpersistence <> 't'
+)
+
+SELECT format('CALL pg_temp.build(%s)', pg_index.indexrelid) FROM pg_index
+INNER JOIN ranked ON pg_index.indrelid = ranked.oid
+WHERE NOT pg_index.indisready AND ranked.place % :'jobs' = :'job' \gexec
 
 SELECT json_build_array(failures.index_id, pg_index.indisvalid, failures.error) AS failure
 FROM pg_temp.failures

@@ -43,5 +43,9 @@ WHERE
         WHERE starts_with(setting, 'search_path=')
     );
 
--- They would hold for pg_dump too.
-DELETE FROM pg_db_role_setting;
+-- They would hold for pg_dump too. Those of other databases and roles stay for the export of the next database.
+DELETE FROM pg_db_role_setting
+USING pg_database AS d
+WHERE
+    d.datname = current_database() AND pg_db_role_setting.setdatabase IN (0, d.oid)
+    AND pg_db_role_setting.setrole IN (0, session_user::regrole);
