@@ -67,7 +67,7 @@ def spec_of(session: Session) -> lab.LabSpec:
     return replace(
         _without_packages(session.loaded),
         packages=(*packages(session), *(internet.PACKAGES if ordered_names(session.site) else ())),
-        suites={name: (suite, packages(session, name)) for name, suite in _suites(session.loaded).items()},
+        suites={name: (suite, packages(session, suite)) for name, suite in _suites(session.loaded).items()},
     )
 
 
@@ -109,16 +109,13 @@ def _open_lab(file: Path) -> lab.LabSpec:
     return spec
 
 
-def packages(session: Session, server: str | None = None) -> tuple[str, ...]:
-    """Returns the packages of all servers, or for a server with another Debian those of the servers with that Debian.
-
-    A standby's server gets those of all servers.
-    """
-    suites, servers = session.loaded.suites, session.known_design().servers.items()
-    designs = (design for name, design in servers if server not in suites or suites.get(name) == suites[server])
+def packages(session: Session, suite: str | None = None) -> tuple[str, ...]:
+    """Returns the packages of the servers with this Debian suite. Without such a server, those of all servers."""
+    suites, servers = session.loaded.suites, session.known_design().servers
+    designs = [design for name, design in servers.items() if suite and suites.get(name) == suite] or servers.values()
     names = {package.name for design in designs for _, package in design.all(Package)}
     # Only a machine knows which PostgreSQL its Debian has, so `apply` installs that.
-    names = {name for name in names if not (server and name.startswith("postgresql-"))}
+    names = {name for name in names if not (suite and name.startswith("postgresql-"))}
     # A machine has the packages of its birth: with this one an app can become an image later.
     # Every image has sudo, so deploy keys need no image of their own.
     return tuple(sorted({*names, SHELL_PACKAGE} - {"sudo"}))

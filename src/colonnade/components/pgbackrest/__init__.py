@@ -105,7 +105,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     yield File(f"{ROOT}/{FILE}", json_settings(_settings(layout, server)))
     for name in PROGRAMS:
         yield from python_program(f"{ROOT}/{name}", f"pgbackrest.{name.replace('-', '_')}")
-    yield from partner.partner_files(layout, server)
+    yield from partner.partner_files(layout, server, f"{ROOT}/{FILE}")
     yield File(HBA, "local all postgres peer\n")
     yield File(SERVER, render("pgbackrest", SERVER))
     certificates = [layout.certificate(name, server) for name in ("postgres", "patroni")]

@@ -6,6 +6,7 @@ loads all others; exact-loaders.sql has the exceptions. The superuser sets flags
 
 from __future__ import annotations
 
+import asyncio
 import json
 import shlex
 from collections.abc import Collection, Sequence
@@ -17,8 +18,9 @@ from colonnade.components.shared.postgres.extensions import TIMESCALE
 from colonnade.components.shared.postgres.paths import AS_POSTGRES, IMPORT_DATABASE, SOCKETS
 from colonnade.components.shared.programs import script
 from colonnade.errors import UserError
-from colonnade.model.app import App, Reader
+from colonnade.model.app import App
 from colonnade.model.progress import Log, silent
+from colonnade.model.readers import Reader
 from colonnade.model.scripts import shell_script, sql_script
 from colonnade.operations.dumps.ask_database import Database, site_database
 from colonnade.operations.dumps.dump_entries import SUPERUSER, Batch, Entries, sort_entries
@@ -26,7 +28,6 @@ from colonnade.operations.dumps.dump_files import unpacked
 from colonnade.operations.dumps.exact_export import MARK_CONSTRAINTS, MARK_VIEWS, MARKER, PLAIN_COLUMNS, ExactDump
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.login import unreachable
-from colonnade.remote.waiting import wait_for_all
 
 MISSING_ROLES = sql_script("operations/dumps", "exact-missing-roles")
 LACKING_RIGHTS = sql_script("operations/dumps", "exact-lacking-rights")
@@ -139,7 +140,7 @@ class Load:
     async def _build_indexes(self) -> None:
         """Builds the indexes and the statistics, and warns of each that the rows do not allow."""
         sessions = [self.database.records(BUILD_INDEXES, job=str(job), jobs=str(self.jobs)) for job in range(self.jobs)]
-        for index, is_valid, error in chain(*await wait_for_all(sessions)):
+        for index, is_valid, error in chain(*await asyncio.gather(*sessions)):
             if is_valid:
                 self.log(f"warning: the index {index} checks new rows, but old rows violate it, as they did then")
             else:

@@ -99,17 +99,16 @@ class _Conversion:
         superusers, turns = await self.old().records(SUPERUSERS), asyncio.Semaphore(AT_ONCE)
 
         async def describe(number: int, listed: Listed) -> ExactDump:
+            folder = Path(CONVERSION_DUMPS, str(number))
             async with turns:
                 old, relations = await open_copy(self.remote, listed.name, self.servers.session.log)
-                return await describe_exactly(
-                    old, relations, listed.owner, superusers, Path(CONVERSION_DUMPS, str(number))
-                )
+                return await describe_exactly(old, relations, listed.owner, superusers, folder)
 
         async def move(listed: Listed, dump: ExactDump) -> None:
             async with turns:
                 await self._move(listed, dump)
 
-        dumps = await wait_for_all([describe(*numbered) for numbered in enumerate(databases)])
+        dumps = await asyncio.gather(*(describe(*numbered) for numbered in enumerate(databases)))
         await self._require_convertible(dumps)
         await self._create_databases(databases)
         await wait_for_all([move(*pair) for pair in zip(databases, dumps, strict=True)])
@@ -118,10 +117,7 @@ class _Conversion:
 
     async def _require_convertible(self, dumps: list[ExactDump]) -> None:
         """Raises UserError with all that the new version lacks, or that a dump would leave behind."""
-        old, new = (
-            dict(await self.old().records(EXTENSION_VERSIONS)),
-            dict(await self.new().records(EXTENSION_VERSIONS)),
-        )
+        old, new = [dict(await database.records(EXTENSION_VERSIONS)) for database in (self.old(), self.new())]
         wanted = self.servers.site.option(PatroniOptions).settings
         if lines := [*lacking_settings(wanted, await self.new().records(SETTINGS), dumps), *obstacles(dumps, old, new)]:
             problem = f"cannot be converted to PostgreSQL {self.servers.layout.postgres.version}"
@@ -146,9 +142,8 @@ class _Conversion:
         async def save(options: str, folder: Path) -> None:
             words = ("-Fd", f"--jobs={self.jobs}", "--compress=lz4", "--no-sync", f"--file={folder}", listed.name)
             pg_dump = f"{self.servers.layout.postgres.bin}/pg_dump -h {COPY_SOCKETS} {options} {shlex.join(words)}"
-            await self.remote.require(
-                f"{AS_POSTGRES} mkdir -p {dump.folder} && {AS_POSTGRES} {pg_dump}", f"{listed.name} cannot be dumped"
-            )
+            command = f"{AS_POSTGRES} mkdir -p {dump.folder} && {AS_POSTGRES} {pg_dump}"
+            await self.remote.require(command, f"the database {listed.name} cannot be dumped", hint="")
 
         before = dict(await old.records(FINGERPRINT))
         await dump_exactly(old, dump, save)

@@ -84,9 +84,8 @@ async def choose_primary(servers: SiteServers) -> float:
             raise UserError(name, problem, f"{LOGS}; {RESTORE}")
         servers.session.log(f"warning: {name}: {problem}")
     # In a planned takeover all have the last commit.
-    name = (
-        converted if (converted := await upgrade.converted_server(servers)) in followers else most_advanced(followers)
-    )
+    converted = await upgrade.converted_server(servers)
+    name = converted if converted and converted in followers else most_advanced(followers)
     choice: Choice = {"timeline": followers[name]["timeline"], "replayed": followers[name]["replayed"]}
     await ask(servers.databases.remotes[name], write_choice, choice)
     return followers[name]["replayed"]
