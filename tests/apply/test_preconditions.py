@@ -7,10 +7,11 @@ from dataclasses import replace
 import pytest
 
 from colonnade.apply.preconditions import require_free_ports, require_supported_debian
+from colonnade.design import design
 from colonnade.errors import UserError
 from colonnade.model.actual import Actual
 from tests.apply.machine import Machine
-from tests.sites import designed
+from tests.sites import FACTS, VAULT, designed
 
 ACTUAL = Machine().actual()
 
@@ -32,9 +33,17 @@ def test_a_debian_without_what_a_role_needs_is_refused_with_the_reason() -> None
         require_supported_debian(designed("guestbook"), moved)
     assert str(caught.value).splitlines() == [
         "app1: Debian 12 has too old versions of HAProxy, PgBouncer and PostgreSQL; nothing was changed",
-        "  try: install Debian 13 there",
-        "  db1: Debian 14 is supported for the roles lb, web and app, and not for db, etcd, cache",
+        "  try: install Debian 13 there; a whole site moves to the next Debian through a standby",
+        "  db1: the site has PostgreSQL 17, so a server for db, etcd, cache needs Debian 13",
     ]
+
+
+def test_a_whole_site_may_have_the_next_debian_and_then_no_database_server_an_older_one() -> None:
+    site, newer = designed("guestbook").layout.site, with_debian("14")
+    made = design(site, VAULT, dict.fromkeys(site.by_name, replace(FACTS, debian="14", debian_postgres="42")))
+    require_supported_debian(made, dict.fromkeys(site.by_name, newer) | {"app1": ACTUAL})
+    with pytest.raises(UserError, match=r"db1: the site has PostgreSQL 42, so .* needs Debian 14"):
+        require_supported_debian(made, {"db1": ACTUAL})
 
 
 def test_free_ports_are_free() -> None:

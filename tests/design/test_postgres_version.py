@@ -1,24 +1,20 @@
 """PostgreSQL's major version is a fact of the site: its servers record it, and everything else follows it."""
 
-import asyncio
 import re
+from contextlib import nullcontext
 from dataclasses import replace
 
 import pytest
 
-from colonnade.apply import read as reading
 from colonnade.apply.plan import make_plan
 from colonnade.components import discover
 from colonnade.design import design
-from colonnade.errors import UserError
 from colonnade.model.app import Database
 from colonnade.model.postgres import RECORD
 from colonnade.model.resources import File, Package
 from colonnade.model.site import Role
+from colonnade.onhost.steps import choose_backup
 from colonnade.onhost.steps import read as agent
-from colonnade.operations.opening import lock
-from colonnade.remote.connection import Remote, Result
-from tests.apply.fleet import fleet_of
 from tests.apply.world import applied, read
 from tests.sites import FACTS, NAMES, ROOT, VAULT, designed, example, file_of
 
@@ -88,31 +84,24 @@ def test_the_agent_reads_the_record(tmp_path, monkeypatch):
     assert agent.postgres_version() == "17"
 
 
-def test_a_plan_refuses_a_version_that_this_release_cannot_run(monkeypatch):
-    world, made = applied("guestbook")
-    actual = read(world)
+def test_a_new_site_gets_the_version_of_its_database_servers_debian():
+    site, newer = example("guestbook"), replace(FACTS, debian="14", debian_postgres="42")
 
-    async def run_on(*_):
-        return {name: {"name": name, "manifest": {}} for name in actual}, {}
+    def version(**facts):
+        return design(site, VAULT, dict.fromkeys(site.by_name, FACTS) | facts).layout.postgres.version
 
-    fleet = fleet_of(made)
-    monkeypatch.setattr(type(fleet), "run_on", run_on)
-    monkeypatch.setattr(reading, "from_answer", lambda answer: actual[answer["name"]])
-    assert asyncio.run(reading.read(fleet))[0] == actual
-    actual["db2"] = replace(actual["db2"], facts=ON_18)
-    with pytest.raises(UserError, match=r"db2: the site has PostgreSQL 18, and colonnade \S+ runs only 17"):
-        asyncio.run(reading.read(fleet))
+    assert version(app1=newer) == "17"
+    assert version(db1=newer) == "42"
+    assert version(db1=newer, app1=ON_18) == "18"
 
 
-def test_the_lock_refuses_a_version_that_this_release_cannot_run(monkeypatch):
-    records = {"db1": Result(0, b"17\n", b"")}
-
-    async def run(remote, words):
-        return records.get(remote.server.name, Result(1, b"", b"No such file or directory"))
-
-    monkeypatch.setattr(Remote, "run", run)
-    fleet = fleet_of(designed("guestbook"))
-    asyncio.run(lock.require_supported_postgres(fleet))
-    records["db2"] = Result(0, b"18\n", b"")
-    with pytest.raises(UserError, match="db2: the site has PostgreSQL 18"):
-        asyncio.run(lock.require_supported_postgres(fleet))
+@pytest.mark.parametrize(
+    ("backup", "site", "stands_by", "is_usable"),
+    [("17", "17", False, True), ("17", "18", True, True), ("17", "18", False, False), ("18", "17", True, False)],
+)
+def test_only_a_standby_takes_an_older_backup_and_no_site_a_newer(
+    tmp_path, monkeypatch, backup, site, stands_by, is_usable
+):
+    monkeypatch.setattr(choose_backup, "STANDS_BY", str(tmp_path if stands_by else tmp_path / "missing"))
+    with nullcontext() if is_usable else pytest.raises(choose_backup.NoBackup, match=f"one of PostgreSQL {backup}"):
+        choose_backup.require_usable_version(backup, site)

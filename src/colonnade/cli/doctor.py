@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from datetime import UTC, datetime
 from time import time
 
 import typer
@@ -18,6 +19,7 @@ from colonnade.observe.doctor.diagnose import diagnose
 from colonnade.operations.backup.versioning import find_missing_versions
 from colonnade.operations.effective_settings import find_wrong_settings
 from colonnade.operations.old_python import find_old_pythons
+from colonnade.operations.old_systems import find_old_systems
 from colonnade.operations.opening.run_record import write_metrics
 from colonnade.operations.operator_access import secrets_findings
 from colonnade.operations.restore.unsaved_releases import find_unsaved_releases
@@ -46,6 +48,7 @@ async def _diagnose(session: Session) -> list[Finding]:
         findings = [*await diagnose(session.layout(), fleet)]
         findings += await find_unused_data(session.site, fleet)
         findings += await find_old_pythons(session.site, fleet)
+        findings += find_old_systems(session.layout(), datetime.now(UTC).date())
         findings += await find_wrong_settings(session.site, fleet)
         findings += await find_unsaved_releases(session, fleet)
         findings += await find_missing_versions(session, fleet)

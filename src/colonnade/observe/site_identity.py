@@ -42,4 +42,4 @@ async def _identity(remote: Remote) -> Identity:
         return await ask(remote, read_identity, PARTNER)
     protocol = (await greet(remote))["protocol"]
     version = protocol if isinstance(protocol, str) else ""
-    return {"versions": (version, version), "partner": ""}
+    return {"versions": (version, version), "partner": "", "postgres": ""}

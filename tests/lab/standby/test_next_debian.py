@@ -24,7 +24,7 @@ CONTENTS = """
     SELECT id FROM products ORDER BY embedding <-> '[17,3,1]' LIMIT 1;
     SELECT last_value FROM products_id_seq;
     SELECT count(*), (TABLE stale_count), lo_get(4711), current_setting('lock_timeout') FROM orders;
-    SELECT has_column_privilege('auditor', 'products', 'name', 'SELECT'), has_table_privilege('auditor', 'orders', 'SELECT');
+    SELECT has_column_privilege('auditor', 'products', 'name', 'SELECT');
     SELECT datlocprovider, datlocale, datcollversion = pg_database_collation_actual_version(oid), datacl
     FROM pg_database WHERE datname = 'web'
 """

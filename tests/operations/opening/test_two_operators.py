@@ -50,7 +50,6 @@ class Servers:
         steps.note(applying, "read_warnings", ())
         steps.note(apply_guards, "review_data", lambda session, state, plan, intent: (plan, []))
         steps.note(applying.Execution, "run", lambda _: self.execute())
-        steps.note(lock, "require_supported_postgres")
         steps.note(lock, "require_no_restore")
         steps.around(lock, "majority_lock")
         steps.note(secrets_revision, "revisions", lambda _: self.revisions)

@@ -13,6 +13,7 @@ import pytest
 
 from colonnade.components.pgbackrest.api import (
     CONFIG,
+    CONVERT,
     COPY_SOCKETS,
     FOLLOW,
     FULL_DUE,
@@ -417,7 +418,7 @@ def test_files_are_kept_beside_the_backups(server):
 
 def install_follower(server: Server) -> None:
     """Adds what a site with a partner has. The partner's repository is a folder in the server's own."""
-    for file in python_program(FOLLOW, "pgbackrest.follow"):
+    for file in (*python_program(FOLLOW, "pgbackrest.follow"), *python_program(CONVERT, "pgbackrest.convert")):
         server.run(f"base64 -d >{file.path}; chmod 755 {file.path}", base64.b64encode(file.data))
     change_settings(server, partner_config=PARTNER_CONFIG)
     server.run(f"cat >>{ROOT}/settings", "".join(f"{name}={value}\n" for name, value in SETTINGS.items()).encode())

@@ -29,6 +29,8 @@ __all__ = ["Session", "check_addresses", "log", "lower_priority", "open_session"
 NICENESS = 10
 will_connect = False
 """Whether the command of this run needs the site's servers. `main` sets it, so that no verb can forget the check."""
+opened: list[Loaded] = []
+"""The specs with which this run may connect."""
 
 
 def open_session(file: Path, environment: str | None, *, needs_code: bool = True) -> Session:
@@ -42,6 +44,7 @@ def check_addresses(loaded: Loaded) -> None:
     """Raise UserError if this run would connect to addresses that may be somebody else's."""
     if will_connect:
         require_own_addresses(loaded)
+        opened.append(loaded)
 
 
 def terminal() -> Operator:

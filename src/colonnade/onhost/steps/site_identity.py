@@ -6,6 +6,7 @@ import os
 from typing import TypedDict
 
 from colonnade.onhost.lib.manifest import load_manifest
+from colonnade.onhost.lib.postgres import RECORD
 from colonnade.onhost.lib.standby_paths import STANDS_BY
 from colonnade.onhost.steps.content import text
 
@@ -15,6 +16,8 @@ class Identity(TypedDict):
     """Of colonnade, which have begun and finished the last applies. None on a server that was never set up."""
     partner: str
     """The text that names the partner, while the site stands by."""
+    postgres: str
+    """The major version that the server records, or nothing."""
 
 
 def read_identity(partner_path: str) -> Identity:
@@ -24,4 +27,5 @@ def read_identity(partner_path: str) -> Identity:
     return {
         "versions": (record.get("recorded_by", finished), finished) if manifest["units"] else None,
         "partner": (text(partner_path) or "its partner") if os.path.exists(STANDS_BY) else "",
+        "postgres": text(RECORD).strip(),
     }

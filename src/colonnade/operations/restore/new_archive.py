@@ -22,9 +22,9 @@ Visitors get the maintenance page meanwhile. Any other site that writes to this 
 
 async def begin_new_archive(session: Session, *, yes: bool = False) -> None:
     """Restarts the database with a new system identifier. The caller makes the first backup of it."""
-    site, layout = session.site, session.layout()
+    site = session.site
     async with open_operation(session, "restore", record="restore", subject=NEW_ARCHIVE) as fleet:
-        databases = database_fleet(site, fleet)
+        layout, databases = session.layout(), database_fleet(site, fleet)
         if await unfinished_restore(site, databases) != NEW_ARCHIVE:
             await _confirm(session, databases, yes)
         primary = await primary_by_files(layout.postgres, databases) or await last_primary(layout.postgres, databases)
