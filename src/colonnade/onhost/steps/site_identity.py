@@ -27,5 +27,5 @@ def read_identity(partner_path: str) -> Identity:
     return {
         "versions": (record.get("recorded_by", finished), finished) if manifest["units"] else None,
         "partner": (text(partner_path) or "its partner") if os.path.exists(STANDS_BY) else "",
-        "postgres": text(RECORD).strip(),
+        "postgres": (text(RECORD) or "").strip(),
     }

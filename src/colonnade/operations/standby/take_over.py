@@ -83,7 +83,8 @@ async def take_over(
                 with pair.own.waiting(texts.WAITS.get(step, "").format(old=situation.partner.name)):
                     await ACTIONS[step](run)
             except UserError as error:
-                raise texts.with_way_out(error, way_out(situation, request, steps[index:])) from None
+                advice = "" if run.is_called_off else way_out(situation, request, steps[index:])
+                raise texts.with_way_out(error, advice) from None
         return Outcome(Step.FINISH in steps, await visit_apps(session, pair.own.fleet))
 
 
@@ -101,6 +102,7 @@ class _Run:
     """An app is missing while its saved release is unknown."""
     shipped: list[apps.Shipped] = field(default_factory=list)
     failed: list[App] = field(default_factory=list)
+    is_called_off: bool = False
 
     def __post_init__(self) -> None:
         self.new, self.old = self.pair.own, self.pair.partner
@@ -216,6 +218,7 @@ class _Run:
             # Both locks are held, so no record can have changed since the situation was read.
             if not self.situation.is_chosen:
                 await hand_over.call_off(self.old, self.new)
+                self.is_called_off = True
                 self.log(f"{self.old.site.name} serves again, and has lost nothing")
                 with suppress(UserError):
                     await upgrade.discard_conversion(self.new)

@@ -17,7 +17,7 @@ import sys
 import tempfile
 
 from colonnade.onhost.lib.answers import Document, Failed
-from colonnade.onhost.lib.commands import output
+from colonnade.onhost.lib.commands import output, succeeds
 from colonnade.onhost.lib.own_files import beside_launcher, read_settings
 from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.repository import read_bytes
@@ -78,9 +78,9 @@ def run_verb(settings: Settings, *words: str) -> None:
 def store_input(name: str) -> None:
     """Encrypts standard input into a file, which is sent from the page cache."""
     with tempfile.TemporaryFile(dir=SCRATCH) as file:
-        done = subprocess.run(CIPHER, stdout=file, stderr=subprocess.PIPE, text=True)
-        if done.returncode:
-            sys.exit(f"{name} cannot be encrypted: {done.stderr}")
+        # It warns of the old way to derive a key, which the stored files have.
+        if not succeeds(*CIPHER, stdout=file, stderr=subprocess.DEVNULL):
+            sys.exit(f"{name} cannot be encrypted: check the room in {SCRATCH}")
         storage.put(f"releases/{name}", memoryview(mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ)))
 
 

@@ -92,5 +92,5 @@ WHERE
     (id >= 16384 OR kind IN ('L', 'd') OR identity = 'public') AND coalesce(schema, '') !~ '^pg_'
     AND NOT EXISTS (
         SELECT 1 FROM pg_depend
-        WHERE classid = catalog AND objid = id AND objsubid = 0 AND deptype IN ('e', 'i')
+        WHERE classid = catalog AND objid = id AND objsubid = 0 AND (deptype = 'e' OR deptype = 'i' AND kind <> 's')
     );
