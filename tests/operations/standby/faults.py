@@ -12,7 +12,7 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.onhost.lib import standby_paths as paths
-from tests.operations.standby.world import Killed
+from tests.operations.standby.world import NEWER, Killed
 
 MOST_COMMANDS = 12
 
@@ -53,6 +53,20 @@ def begun_handover(world):
     world.calls.clear()
 
 
+def newer_standby(world):
+    world.upgrade()
+
+
+def converted_and_called_off(world):
+    """A conversion of an earlier state is left on a server."""
+    world.upgrade()
+    begun_handover(world)
+    world.on_call = lambda _: None
+    world.take_over(world.old)
+    world.advance(120)
+    world.calls.clear()
+
+
 # What has happened before, the site at which the command is aimed, and its options.
 KINDS = {
     "planned": (nothing, "new", {}),
@@ -61,6 +75,8 @@ KINDS = {
     "lost, but it runs out of reach": (old_site_loses_ssh, "new", {"lost": True}),
     "lost without the bucket, but it runs": (bucket_goes, "new", {"lost": True, "without_bucket": True}),
     "called off": (begun_handover, "old", {}),
+    "upgrade": (newer_standby, "new", {}),
+    "upgrade without the old site": (converted_and_called_off, "new", {"lost": True}),
 }
 FAILURES = ("killed", "refused", "unanswered")
 LOSSES = (bucket_goes, old_site_burns, old_site_loses_ssh, old_site_is_cut_off, old_site_loses_bucket, all_goes)
@@ -121,6 +137,10 @@ def assert_ends_well(world, site):
     world.both_wrote.clear()
     world.advance(30)
     assert site.serves and not world.both_wrote and (site.backups or site is world.old), said
+    if site.postgres == NEWER:
+        with pytest.raises(UserError, match="cannot follow the PostgreSQL 42"):
+            world.stand_by(world.old)
+        return
     world.stand_by(world.other(site))
     assert site.serves
     assert not any(paths.UNFINISHED_TAKEOVER in own.files for s in (world.old, world.new) for own in s.servers.values())

@@ -10,7 +10,7 @@ from colonnade.errors import Exit, UserError
 from colonnade.model.finding import Finding
 from colonnade.onhost.lib import standby_paths as paths
 from colonnade.operations.operator import Operator
-from colonnade.operations.standby import decide, promotion, take_over
+from colonnade.operations.standby import decide, promotion, take_over, upgrade
 from tests.operations.standby.faults import (
     KINDS,
     all_goes,
@@ -243,3 +243,20 @@ def test_the_releases_are_saved_before_the_first_backup(new_world):
         "save",
         "make_backups",
     ]
+
+
+def test_an_upgrade_needs_a_rehearsal_of_the_live_releases(new_world):
+    (world := new_world()).upgrade()
+    for server in world.new.servers.values():
+        server.files[paths.REHEARSED] = "web=earlier"
+    with pytest.raises(UserError, match="have not been rehearsed on PostgreSQL 42; nothing was changed"):
+        world.take_over(world.new)
+    assert world.old.serves
+
+
+def test_the_old_site_serves_again_by_itself_after_a_failed_conversion(new_world, monkeypatch):
+    (world := new_world()).upgrade()
+    monkeypatch.setattr(upgrade, "convert", AsyncMock(side_effect=UserError("s1", "the disk is full")))
+    with pytest.raises(UserError, match="the disk is full") as caught:
+        world.take_over(world.new)
+    assert world.old.serves and not world.objects and not world.promotions and not caught.value.hint

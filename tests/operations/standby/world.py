@@ -15,7 +15,7 @@ from types import SimpleNamespace
 
 from colonnade.components.haproxy.api import route_visitors
 from colonnade.errors import UserError
-from colonnade.model.postgres import DEFAULT
+from colonnade.model.postgres import DEFAULT, RECORD, Postgres
 from colonnade.onhost.lib import standby_paths as paths
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.programs.standby import standby_watch
@@ -24,7 +24,7 @@ from colonnade.operations import serving_site
 from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.operator import Operator
 from colonnade.operations.restore.replace_database import STOP, DatabaseReplacement
-from colonnade.operations.standby import apps, hand_over, pair, promotion, site_servers, stand_by, take_over
+from colonnade.operations.standby import apps, hand_over, pair, promotion, site_servers, stand_by, take_over, upgrade
 from colonnade.operations.standby.decide import Request
 from colonnade.operations.visit import Visit
 from colonnade.remote import agent, waiting
@@ -39,6 +39,8 @@ START = 1000
 ARCHIVE_EVERY = 60
 # Seconds that a database takes to stop after a fence.
 STOPPING = 3
+NEWER = Postgres("42")
+DATA_VERSION, CONVERTED = f"{NEWER.data}/PG_VERSION", f"{paths.CONVERTED}/PG_VERSION"
 
 
 class Killed(Exception):
@@ -59,6 +61,8 @@ class Server:
     """Its follower gets no more WAL."""
     follower_answers: bool = True
     has_diverged: bool = False
+    converted: int = 0
+    """The commits of its last conversion."""
 
     @property
     def runs(self):
@@ -85,14 +89,14 @@ class Site:
         self.servers = {server.name: Server(server.name, self) for server in self.spec.servers}
         self.is_on = self.has_ssh = self.has_bucket = True
         self.route, self.is_paused, self.backups = "pass", False, 0
-        self.live, self.migrated = set(), []
+        self.live, self.migrated, self.postgres = set(), [], DEFAULT
         self.session = SimpleNamespace(
             site=self.spec,
             loaded=loaded,
             vault=None,
             log=world.log.append,
             operator=Operator(),
-            layout=lambda: SimpleNamespace(site=self.spec, postgres=DEFAULT),
+            layout=lambda: SimpleNamespace(site=self.spec, postgres=self.postgres),
         )
 
     @property
@@ -178,6 +182,10 @@ def run_command(server, command):
                 files.pop(path, None)
         case ["role", "start"]:
             server.start()
+        case ["convert", "stop"]:
+            files.pop(CONVERTED, None)
+        case ["convert", "finish"]:
+            files[CONVERTED] = NEWER.version
         case _ if command == STOP or words == ["stop"]:
             server.runs_until = 0
         case ["pg_isready", *_]:
@@ -189,10 +197,15 @@ def run_command(server, command):
             position = server.commits * SEGMENT
             return f"1 {position}" if words else f"1 {position >> 32:X}/{position & 0xFFFFFFFF:X}"
         case ["follow", "promote", "1"]:
+            if files.pop(CONVERTED, None):
+                assert server.converted == server.commits, "the conversion lacks commits"
+                files[DATA_VERSION] = NEWER.version
+            assert files.get(DATA_VERSION) != DEFAULT.version, "the older version is promoted"
             site.world.on_promotion(server)
             stop_following(server, is_primary=True)
         case ["follow", "replica"]:
             stop_following(server, is_primary=False)
+            files.pop(DATA_VERSION, None)
         case ["follow", "restore"]:
             return restore(server)
         case ["systemctl", "restart", paths.FOLLOWER]:
@@ -264,6 +277,12 @@ class World:
         next(iter(self.old.servers.values())).is_primary = True
         for server in self.new.servers.values():
             server.files = dict.fromkeys((paths.STANDS_BY, paths.FOLLOWS, paths.DISPENSABLE), "")
+
+    def upgrade(self):
+        """Gives the standby a newer PostgreSQL, and a rehearsal of the live releases."""
+        self.new.postgres, rehearsed = NEWER, " ".join(f"{app.name}=saved" for app in self.new.spec.apps)
+        for server in self.new.servers.values():
+            server.files |= {RECORD: NEWER.version, DATA_VERSION: DEFAULT.version, paths.REHEARSED: rehearsed}
 
     def other(self, site):
         return self.new if site is self.old else self.old
@@ -464,6 +483,9 @@ def _require_bucket(site):
 
 
 def _install_operations(monkeypatch):
+    def convert(site, name, follower):
+        site.servers[name].converted = follower["replayed"]
+
     def find_primary(site, fleet):
         if not site.primary:
             raise UserError(site.name, "has no primary", "colonnade status")
@@ -508,6 +530,7 @@ def _install_operations(monkeypatch):
     _replace(monkeypatch, hand_over, "find_primary", find_primary)
     _replace(monkeypatch, hand_over, "pause_apps", pause)
     _replace(monkeypatch, hand_over, "resume", lambda site, log: setattr(site, "is_paused", False))
+    _replace(monkeypatch, upgrade, "convert", convert)
     _replace(monkeypatch, promotion, "find_target", find_target)
     _replace(monkeypatch, DatabaseReplacement, "start_anew", start_anew)
     monkeypatch.setattr(hand_over, "primary_by_files", primary_by_files)
