@@ -30,7 +30,7 @@ ANSWERS = {
     "system library": "apps/#install-debian-packages",
     "restore one table": "backups/#get-rows-back",
     "larger server": "sizing/#resize-a-server",
-    "upgrade postgres": "limits/#upgrade-postgresql-to-a-new-major-version",
+    "upgrade postgres": "next-debian/",
     "long script": "run-commands/#run-a-long-script",
     "staging": "data/#copy-the-data-to-a-staging-site",
     "out of memory": "apps/#limit-memory",
