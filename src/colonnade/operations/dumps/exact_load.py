@@ -130,7 +130,7 @@ class Load:
         await database.ask(MARK_FOREIGN_KEYS, enabled="D")
         await database.ask(MARK_VIEWS, views=views, kind="r")
 
-        for role in (self.owner, SUPERUSER):
+        for role in dict.fromkeys((self.owner, SUPERUSER)):
             await self._load(self.dump.rows, role, rows.numbers_of(role))
 
         await database.ask(MARK_VIEWS, views=views, kind="m")
