@@ -31,13 +31,13 @@ CREATE ROLE gone NOLOGIN; CREATE DATABASE "of gone" OWNER gone TEMPLATE template
 GRANT CONNECT ON DATABASE "of gone" TO web WITH GRANT OPTION;
 \\connect web web
 CREATE TABLE changed (n serial PRIMARY KEY); INSERT INTO changed DEFAULT VALUES;
-SELECT lo_put(lo_create(4711), 10000, 'behind a hole');
+SELECT lo_put(lo_from_bytea(9000, ''), 10000, 'behind a hole');
 """
 CHANGES = {
     "UPDATE changed SET n = 2": "rows of public.changed",
     "SELECT nextval('changed_n_seq')": "sequence public.changed_n_seq",
     "GRANT SELECT (n) ON changed TO gone": "privileges of table column public.changed.n",
-    "SELECT lo_put(4711, 10000, 'B')": "large objects",
+    "SELECT lo_put(9000, 10000, 'B')": "large objects",
     "ALTER TABLE changed DROP CONSTRAINT changed_pkey": "index public.changed_pkey",
 }
 
@@ -52,7 +52,7 @@ def servers(server, tmp_path):
     yield SimpleNamespace(
         site=layout.site, layout=layout, databases=databases, session=SimpleNamespace(log=logged.append)
     )
-    server.run(f"systemctl stop {standby.FOLLOWER}; {CONVERT} stop; rm -r {standby.STANDS_BY} {standby.STATE}")
+    server.run(f"systemctl stop {standby.FOLLOWER}; {CONVERT} stop; rm -rf {standby.STANDS_BY} {standby.STATE}")
 
 
 def follow(server):

@@ -43,3 +43,10 @@ def start_timer(unit: str, seconds: float, *words: str) -> None:
         run(["systemctl", "stop", f"{unit}.service"])
     if done.returncode:
         raise Failed(f"the timer {unit} does not start: {done.stdout.strip()}")
+
+
+def stop_units(*units: str) -> None:
+    """Stops the units that exist. Given several names, systemd 262 stops none if one of them is gone."""
+    if run(["systemctl", "stop", *units]).returncode:
+        for unit in units:
+            run(["systemctl", "stop", unit])

@@ -13,7 +13,7 @@ from typing import TypedDict
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run, shell
 from colonnade.onhost.lib.files import remove, write_atomically
-from colonnade.onhost.lib.transient_units import start_timer
+from colonnade.onhost.lib.transient_units import start_timer, stop_units
 
 FOLDER = "/run/colonnade.faults"
 SECONDS = 60
@@ -85,7 +85,7 @@ def read_injection(identity: str) -> Made | None:
 
 def disarm(identity: str) -> None:
     """Removes the fault's timer, unit and files. The timer goes first, or it would start the unit again."""
-    run(["systemctl", "stop", unit(identity, "timer"), unit(identity, "service")])
+    stop_units(unit(identity, "timer"), unit(identity, "service"))
     run(["systemctl", "reset-failed", unit(identity, "service")])
     remove(path(identity, "undo"), path(identity, "json"))
 

@@ -9,9 +9,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TypedDict
 
 from colonnade.onhost.lib.answers import Failed
-from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.developer_keys import GRANT, REMOVED, ROOT, SERVE, account_name, unit_mark
 from colonnade.onhost.lib.files import text_or_empty, write_atomically
+from colonnade.onhost.lib.transient_units import stop_units
 from colonnade.onhost.lib.unit_names import AppUnit
 from colonnade.onhost.steps.app_units import at_work
 from colonnade.onhost.steps.detached import TRANSIENT, stop_detached
@@ -63,7 +63,7 @@ def _end_work(app: str, key: str, name: str, who: str) -> Removed:
     for unit in units:
         stop_detached(unit.removesuffix(".service"), who)
     if units:
-        run(["systemctl", "stop", *units])
+        stop_units(*units)
     if left := _running_units(app, key):
         raise Failed(f"a command of the developer {name} does not end: {left[0]}")
     return {"app": app, "name": name, "logins": len(logins), "commands": [u.removesuffix(".service") for u in units]}

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Sequence
 
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.commands import run
-from colonnade.onhost.lib.transient_units import start_timer, unit_command
+from colonnade.onhost.lib.transient_units import start_timer, stop_units, unit_command
 
 SHARE_OF_MEMORY = re.compile(r"^(--property=TemporaryFileSystem=.*\bsize=)(\d+)%")
 
@@ -31,7 +31,7 @@ def start_logged(name: str, words: Sequence[str], properties: Sequence[str], log
 def restart_lease(unit: str, seconds: float, *command: str) -> None:
     """Starts the timer anew after which the command runs, again and again until it succeeds."""
     # The service too: the timer may have started it, and it waits for the lock that the caller holds.
-    run(["systemctl", "stop", f"{unit}.timer", f"{unit}.service"])
+    stop_units(f"{unit}.timer", f"{unit}.service")
     start_timer(unit, seconds, "--property=Restart=on-failure", "--property=RestartSec=5s", *command)
 
 

@@ -22,6 +22,7 @@ from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.errors import UserError
 from colonnade.model.authority import trusted_path
+from colonnade.model.postgres import Postgres
 from colonnade.model.scripts import sql_script
 from colonnade.onhost.lib.standby_paths import CONVERSION_DUMPS
 from colonnade.onhost.steps.follower import Follower
@@ -38,6 +39,7 @@ LIST_DATABASES = sql_script("operations/standby", "list-databases")
 FINGERPRINT = sql_script("operations/standby", "fingerprint")
 EXTENSION_VERSIONS = "SELECT json_build_array(name, default_version) FROM pg_available_extensions"
 SETTINGS = "SELECT to_json(lower(name)) FROM pg_settings"
+VERSION = "SELECT current_setting('server_version_num')::int / 10000"
 MOST_JOBS = 8
 # A small database is mostly waits for the operator's computer, which a large one can fill.
 AT_ONCE = 3
@@ -138,10 +140,12 @@ class _Conversion:
     async def _move(self, listed: Listed, dump: ExactDump) -> None:
         """Dumps and loads one database. Raises UserError unless the new one has the same contents."""
         old, new = self.old(listed.name), self.new(listed.name)
+        # A newer pg_dump writes the column option `pg_attver` of 17.12 into the dump, and its own server refuses that.
+        programs = Postgres(await old.ask(VERSION)).bin
 
         async def save(options: str, folder: Path) -> None:
             words = ("-Fd", f"--jobs={self.jobs}", "--compress=lz4", "--no-sync", f"--file={folder}", listed.name)
-            pg_dump = f"{self.servers.layout.postgres.bin}/pg_dump -h {COPY_SOCKETS} {options} {shlex.join(words)}"
+            pg_dump = f"{programs}/pg_dump -h {COPY_SOCKETS} {options} {shlex.join(words)}"
             command = f"{AS_POSTGRES} mkdir -p {dump.folder} && {AS_POSTGRES} {pg_dump}"
             await self.remote.require(command, f"the database {listed.name} cannot be dumped", hint="")
 

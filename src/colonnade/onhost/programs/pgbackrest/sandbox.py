@@ -20,7 +20,7 @@ from colonnade.onhost.lib.own_files import beside_launcher, launcher
 from colonnade.onhost.lib.postgres import psql
 from colonnade.onhost.lib.sizes import format_size
 from colonnade.onhost.lib.slices import IN_BACKGROUND
-from colonnade.onhost.lib.transient_units import start_timer, unit_command
+from colonnade.onhost.lib.transient_units import start_timer, stop_units, unit_command
 from colonnade.onhost.lib.users import AS_POSTGRES
 from colonnade.onhost.programs.pgbackrest.commands import INTERRUPTED
 from colonnade.onhost.programs.pgbackrest.replay import LIMITS, Replay, server_options
@@ -93,7 +93,7 @@ class Copy(Replay):
         """Removes the copy, and the timer that would remove it."""
         # Without a last checkpoint, which may never come.
         call("systemctl", "kill", "--signal=KILL", self.unit, check=False, stderr=DEVNULL)
-        call("systemctl", "stop", self.unit, f"{self.unit}-wal", f"{self.unit}-end.timer", check=False, stderr=DEVNULL)
+        stop_units(self.unit, f"{self.unit}-wal", f"{self.unit}-end.timer")
         call("rm", "-rf", self.folder, self.spool)
 
     def remove_after(self, days: int) -> None:

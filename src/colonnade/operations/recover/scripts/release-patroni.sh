@@ -8,4 +8,6 @@ rm -rf "$WORK" "$HOLD"
 sync -f "${HOLD%/*}"
 systemctl daemon-reload
 # Also on a server that was declared lost: without them its fence would stay. A site may lack some of them.
-systemctl start --no-block colonnade-canary colonnade-failover colonnade-heal 2>/dev/null || true
+for guard in colonnade-canary colonnade-failover colonnade-heal; do
+    systemctl start --no-block $guard 2>/dev/null || true
+done
