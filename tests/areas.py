@@ -329,6 +329,12 @@ AREAS = {
         _in("lab", "small_server"),
         "components/shared/sizing components/shared/postgres/memory design/limits design/memory_budget",
     ),
+    "next-debian": Area(
+        Cost(25, 10.0),
+        _in("lab/standby", "next_debian"),
+        "operations/standby/upgrade operations/standby/conversion onhost/programs/pgbackrest/convert "
+        "onhost/programs/pgbackrest/followed_version apply/debian_versions operations/old_systems",
+    ),
     "nextjs": Area(Cost(3, 5.0), "lab/nextjs", "init/stacks/node_ init/stacks/build_variables"),
     "observing": Area(
         Cost(7, 1.7),
@@ -427,7 +433,7 @@ AREAS = {
     ),
     "restores-resets": Area(
         Cost(9, 4.2),
-        _in("operations/restore", "reset_disk last_copy one_app timescale") + _in("daemons", "replacement"),
+        _in("operations/restore", "reset_disk last_copy one_app conversion timescale") + _in("daemons", "replacement"),
         "onhost/programs/pgbackrest onhost/lib/void_backups onhost/steps/kept_data operations/dumps/*exact "
         "operations/dumps/dump_entries operations/dumps/carry_over operations/sequences onhost/steps/offline_sql",
     ),
@@ -438,9 +444,9 @@ AREAS = {
     ),
     "scaling": Area(
         Cost(9, 3.7),
-        _in("lab/scaling", "scaling") + _in("lab", "two_debians"),
+        _in("lab/scaling", "scaling"),
         "apply/decommission apply/new_servers spec/scaling operations/scale operations/maintenance "
-        "apply/debian_versions cli/maintenance cli/scale",
+        "cli/maintenance cli/scale",
     ),
     "secrets": Area(
         Cost(9, 4.4),

@@ -7,6 +7,7 @@ import pytest
 from colonnade.components.local_proxy.scripts import WRITE_BARRIER_LUA
 from tests.lua.rules import lua_with
 
+REFUSAL = "-NOAUTH Authentication required.\r\n"
 SIZES = (1, 2, 3, 7, 64, 10_000)
 
 
@@ -95,6 +96,8 @@ def delivered(lua, text, size):
         ("+OK\r\n[:2]:5\r\n[:1]", ("+OK\r\n", False)),
         ("+OK\r\n[-UNBLOCKED now a replica]", ("", False)),
         ("-NOAUTH log in\r\n[-NOAUTH log in]", ("-NOAUTH log in\r\n", True)),
+        (f"-WRONGPASS\r\n{REFUSAL * 4}", (f"-WRONGPASS\r\n{REFUSAL}", True)),
+        (f"$102\r\n{REFUSAL * 3}\r\n[:1]", (f"$102\r\n{REFUSAL * 3}\r\n", True)),
         ("+OK\r\n[>2\r\n$4\r\n:9\r\n\r\n*1\r\n_\r\n:2]", ("+OK\r\n>2\r\n$4\r\n:9\r\n\r\n*1\r\n_\r\n", True)),
         ("+OK\r\n[>1\r\n:9\r\n:0]", ("", False)),
         (f"$9000\r\n{'x' * 9000}\r\n[:2]", (f"$9000\r\n{'x' * 9000}\r\n", True)),

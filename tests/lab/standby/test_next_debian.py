@@ -22,7 +22,8 @@ VERSION = "SELECT current_setting('server_version_num')::int / 10000"
 CONTENTS = """
     SELECT md5(string_agg(products::text, ',' ORDER BY id)) FROM products;
     SELECT id FROM products ORDER BY embedding <-> '[17,3,1]' LIMIT 1;
-    SELECT last_value FROM products_id_seq;
+    -- A follower's sequence is up to 32 values ahead.
+    SELECT last_value >= 2000 FROM products_id_seq;
     SELECT count(*), (TABLE stale_count), lo_get(4711), current_setting('lock_timeout') FROM orders;
     SELECT has_column_privilege('auditor', 'products', 'name', 'SELECT');
     SELECT datlocprovider, datlocale, datcollversion = pg_database_collation_actual_version(oid), datacl
@@ -52,7 +53,7 @@ def test_a_standby_on_the_next_debian_follows(pair):
 
 
 def test_a_takeover_needs_a_release_for_the_new_python_and_a_rehearsal(pair):
-    assert "was built for others" in pair.run(STANDBY, "take-over", "--rehearse", check=False)
+    assert "has no packages for Python" in pair.run(STANDBY, "take-over", "--rehearse", check=False)
     pair.run(PRODUCTION, "deploy")
     assert "have not been rehearsed" in pair.run(STANDBY, "take-over", "--yes", check=False)
     said = pair.run(STANDBY, "take-over", "--rehearse")
@@ -138,6 +139,5 @@ def test_the_new_site_restores_a_backup(pair):
     contents, moment = pair.sql(STANDBY, CONTENTS), pair.sql(STANDBY, "SELECT clock_timestamp()")
     pair.sql(STANDBY, "DROP TABLE products CASCADE")
     pair.run(STANDBY, "restore", "--to", moment, "--yes")
-    # A recovery may skip values of a sequence.
-    assert pair.sql(STANDBY, CONTENTS).split()[:2] == contents.split()[:2]
+    assert pair.sql(STANDBY, CONTENTS) == contents
     pair.visitor(STANDBY).get("/contents")

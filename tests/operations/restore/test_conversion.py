@@ -19,7 +19,7 @@ from colonnade.remote.fleet import Fleet
 from colonnade.spec import load
 from tests.operations.restore.server import SETTINGS, SPEC
 from tests.operations.restore.test_one_app import AS_APP, AS_SUPERUSER, AWKWARD, OTHER_OWNERS, OnServer, contents
-from tests.operations.restore.test_programs import container, install_follower, root, server
+from tests.operations.restore.test_programs import change_settings, container, install_follower, root, server
 from tests.postgres_paths import DATA
 from tests.sites import design_of
 
@@ -94,7 +94,7 @@ def test_all_that_a_plain_dump_would_lose_is_converted_and_each_difference_is_se
     server.run(f"{CONVERT} finish; {FOLLOW} promote 1; {FOLLOW} promote 1; [ ! -e {standby.CONVERTED} ]")
     server.run(f"echo 'local all all trust' | {AS_POSTGRES} tee {DATA}/pg_hba.conf")
     server.start(SETTINGS, "archive_mode = off")
-    assert contents(server) == before
+    assert sorted(contents(server)) == sorted(before)
     assert server.rows() == [1]
     assert server.ask("SELECT rolcanlogin FROM pg_roles WHERE rolname = 'gone'") == "f"
 
@@ -108,3 +108,11 @@ def test_a_conversion_is_refused_if_it_would_lose_something(server, servers):
     with pytest.raises(UserError, match="would lose the prepared transaction open"):
         asyncio.run(conversion.convert(servers, "a", follower))
     await_follower(server)
+
+
+def test_older_data_is_never_promoted_and_a_replica_discards_it(server, servers):
+    follow(server)
+    change_settings(server, bin="/usr/lib/postgresql/42/bin")
+    assert "has not been converted" in server.run(f"{FOLLOW} promote 1", check=False).stdout
+    await_follower(server)
+    assert server.run(f"{FOLLOW} replica; {FOLLOW} replica; ls -A {DATA}").stdout == ""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -16,12 +16,14 @@ from colonnade.model.site import Role
 from colonnade.onhost.lib.unit_names import AppUnit
 from colonnade.onhost.steps.follower import read_live_releases
 from colonnade.operations.deploy.migrations.migration import Migration
+from colonnade.operations.deploy.record.fleet_state import ServerAppState
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.saved.kept_release import ReleaseStore, read_file_times
 from colonnade.operations.deploy.saved.release_terms import first_saved
 from colonnade.operations.deploy.servers.rolling_update import RollingUpdate
 from colonnade.operations.deploy.servers.rollout import Checks, Goal
 from colonnade.operations.deploy.servers.server_steps import AppServers
+from colonnade.operations.serving_site import require_partner
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.remote.agent import ask
 
@@ -99,9 +101,21 @@ async def ship(servers: SiteServers, saved: Mapping[App, Saved | None]) -> list[
             continue
         bundle = of_app.bundle
         releases = Releases(AppServers(servers.layout, servers.fleet, app), session.visitor_cas, session.log)
-        record = await releases.ship(bundle, await releases.servers.survey(), session.operator.transfer_progress())
+        state = await releases.servers.survey()
+        _require_packages(servers, app, bundle, state.with_release(Role.APP))
+        record = await releases.ship(bundle, state, session.operator.transfer_progress())
         shipped.append(Shipped(releases, bundle, record, of_app.at))
     return shipped
+
+
+def _require_packages(servers: SiteServers, app: App, bundle: Bundle, states: Iterable[ServerAppState]) -> None:
+    """Raises UserError if the partner has built the release before it knew this site's Python and processor."""
+    for state in states:
+        fitting = {layer.kind for layer in bundle.layers if layer.fits(state.python, state.machine)}
+        if {layer.kind for layer in bundle.layers} - fitting:
+            problem = f"the release of {app.spec_name} has no packages for Python {state.python} on {state.machine}"
+            hint = f"colonnade plan, and then on this computer run deploy {require_partner(servers.session).option}"
+            raise UserError(state.server.name, problem, hint)
 
 
 async def skip_missed_jobs(servers: SiteServers) -> None:
