@@ -83,6 +83,8 @@ def delivered(lua, text, size):
     answers = lua.new_answers()
     for number in range(text.count("[")):
         answers.awaited[number + 1] = 2
+    # So does Valkey 9 before a login.
+    text = text.replace("[refused]", REFUSAL * 3)
     text = re.sub(r"\[(.*?)\]", rf"-ERR unknown command '{marker}', with args: \r\n:0\r\n\1\r\n", text, flags=re.S)
     stays = all(lua.take_answers(answers, part, False) for part in pieces(text, size))
     return "".join(answers.ready[number + 1] for number in range(answers.ready.last)), stays
@@ -96,13 +98,23 @@ def delivered(lua, text, size):
         ("+OK\r\n[:2]:5\r\n[:1]", ("+OK\r\n", False)),
         ("+OK\r\n[-UNBLOCKED now a replica]", ("", False)),
         ("-NOAUTH log in\r\n[-NOAUTH log in]", ("-NOAUTH log in\r\n", True)),
-        (f"-WRONGPASS\r\n{REFUSAL * 4}", (f"-WRONGPASS\r\n{REFUSAL}", True)),
-        (f"$102\r\n{REFUSAL * 3}\r\n[:1]", (f"$102\r\n{REFUSAL * 3}\r\n", True)),
+        (f"-WRONGPASS\r\n{REFUSAL}[refused]", (f"-WRONGPASS\r\n{REFUSAL}", True)),
+        (f"$102\r\n{REFUSAL * 3}\r\n[:2]", (f"$102\r\n{REFUSAL * 3}\r\n", True)),
         ("+OK\r\n[>2\r\n$4\r\n:9\r\n\r\n*1\r\n_\r\n:2]", ("+OK\r\n>2\r\n$4\r\n:9\r\n\r\n*1\r\n_\r\n", True)),
         ("+OK\r\n[>1\r\n:9\r\n:0]", ("", False)),
         (f"$9000\r\n{'x' * 9000}\r\n[:2]", (f"$9000\r\n{'x' * 9000}\r\n", True)),
     ],
-    ids=["confirmed", "too few", "demoted", "only errors", "push", "a push is no confirmation", "large"],
+    ids=[
+        "confirmed",
+        "too few",
+        "demoted",
+        "only errors",
+        "no login",
+        "a value like refusals",
+        "push",
+        "a push is no confirmation",
+        "large",
+    ],
 )
 def test_answers_leave_only_behind_a_confirmation_by_enough_replicas(lua, text, expected, size):
     assert delivered(lua, text, size) == expected

@@ -1,5 +1,5 @@
 -- Prints [what, value] for all that a conversion must keep, in a form that no version of PostgreSQL changes.
--- noqa: disable=AL03,LT09,LT11,LT14,RF02,RF03,RF04,ST06
+-- noqa: disable=AL03,LT09,LT11,LT14,RF02,RF03,RF04,RF06,ST06,ST07
 SET timezone = 'UTC';
 SET datestyle = 'ISO';
 SET intervalstyle = 'postgres';
