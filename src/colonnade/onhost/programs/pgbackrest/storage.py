@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import os
+import subprocess
 from contextlib import suppress
 from typing import Literal
 
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.bucket import Bucket, describe_refusal, send
 from colonnade.onhost.lib.own_files import read_settings
+from colonnade.onhost.lib.users import AS_POSTGRES
 
 BUCKET = "/etc/colonnade/backups/bucket.json"
 REPOSITORY = "/var/lib/pgbackrest"
@@ -22,9 +24,10 @@ def put(name: str, content: bytes | memoryview) -> None:
     if os.path.exists(BUCKET):
         _request("PUT", name, content)
         return
-    os.makedirs(os.path.dirname(f"{REPOSITORY}/{name}"), exist_ok=True)
-    with open(f"{REPOSITORY}/{name}", "wb") as file:
-        file.write(content)
+    # With the rights that pgBackRest has.
+    script = 'mkdir -p "${0%/*}" && cat >"$0"'
+    if subprocess.run([*AS_POSTGRES, "sh", "-c", script, f"{REPOSITORY}/{name}"], input=content, cwd="/").returncode:
+        raise Failed(f"{REPOSITORY}/{name} cannot be written")
 
 
 def delete(name: str) -> None:
