@@ -101,6 +101,7 @@ def test_all_that_a_plain_dump_would_lose_is_converted_and_each_difference_is_se
 
 def test_a_conversion_is_refused_if_it_would_lose_something(server, servers):
     server.start("max_prepared_transactions = 2")
+    server.back_up()
     server.ask("BEGIN; INSERT INTO rows VALUES (2); PREPARE TRANSACTION 'open'")
     follower = follow(server)
     with pytest.raises(UserError, match="the copy ends at"):
