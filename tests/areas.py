@@ -362,7 +362,7 @@ AREAS = {
         "operations/effective_settings operations/old_python onhost/steps/bytecode onhost/steps/collect",
     ),
     "patch": Area(
-        Cost(10, 4.8),
+        Cost(13, 4.8),
         _in("lab/trio", "patch"),
         "operations/patch cli/patch onhost/steps/needs_restart onhost/steps/updates",
     ),
@@ -381,7 +381,7 @@ AREAS = {
     ),
     "programs": Area(Cost(20, 7.2), "lab/programs", "components/databases onhost/programs/databases/apply_roles"),
     "promotion": Area(
-        Cost(17, 4.8),
+        Cost(24, 4.8),
         _in("daemons", "etcd_member promotion resets elections unconfirmed_commits pool query_watch tools sockets")
         + _in("lab/healing", "hang_detector failover former_primary")
         + _in("lab", "hang_detector_disk"),
@@ -459,7 +459,7 @@ AREAS = {
         "components/local_proxy/*login components/shared/postgres/c components/patroni/diagnostics/pooling",
     ),
     "settings": Area(
-        Cost(8, 4.9),
+        Cost(12, 4.9),
         _in("lab/healing", "settings full_cache"),
         "onhost/programs/patroni/apply_dynamic onhost/programs/valkey/find_primary",
     ),
