@@ -42,6 +42,11 @@ def test_healthy_servers_have_none() -> None:
             "set it: certificates are not valid before this computer's time",
         ),
         (
+            {"free": 6 << 30},
+            "warning: a: 6 GB of disk are free under /var/lib; "
+            "use a larger disk: packages, logs and metrics can take 7 GB",
+        ),
+        (
             {"free": 900_000_000},
             "error: a: 858 MB of disk are free under /var/lib; free 1.9 GB for packages, and room for data",
         ),
@@ -53,7 +58,7 @@ def test_healthy_servers_have_none() -> None:
         (
             {"networks": {"eth0": ("172.31.5.4/20", "fe80::1/64"), "eth1": ("203.0.113.77/24",)}},
             "error: a: none of its network interfaces has 203.0.113.11; "
-            'address = "172.31.5.4", and ssh = "203.0.113.11" for this computer',
+            'address = "172.31.5.4", and public = "203.0.113.11"',
         ),
         (
             {"packages": "W: Failed to fetch\nE: Unable to locate package haproxy"},

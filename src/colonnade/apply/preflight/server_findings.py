@@ -26,6 +26,8 @@ MACHINES = ("x86_64", "aarch64")
 """What Debian has all the packages for, and PyPI most wheels."""
 SPACE = 2_000_000_000
 """Bytes: 1 GB of packages, as much again while they are installed."""
+AMPLE_SPACE = 7 << 30
+"""Bytes: the packages, and the default limits of metrics, journals, the access log and WAL, with a little data."""
 SECONDS = 2.0
 """etcd complains of clocks that are further apart than 1 s; the other one is for this computer's own error."""
 FIREWALLS = {"ufw.service": "ufw disable", "firewalld.service": "systemctl disable --now firewalld"}
@@ -82,9 +84,12 @@ def _size(layout: Layout, server: Server, server_facts: ServerFacts) -> Iterator
     # A `memory` in the spec is not the machine's fault, and `plan` reports it.
     if server.memory is None and (text := shortage(layout, server)):
         yield Finding("warning", server.name, text, "use a larger server, or give it fewer roles")
+    text = f"{format_size(server_facts.free)} of disk are free under /var/lib"
     if server_facts.free < SPACE:
-        text = f"{format_size(server_facts.free)} of disk are free under /var/lib"
         yield Finding("error", server.name, text, f"free {format_size(SPACE)} for packages, and room for data")
+    elif server_facts.free < AMPLE_SPACE:
+        hint = f"use a larger disk: packages, logs and metrics can take {format_size(AMPLE_SPACE)}"
+        yield Finding("warning", server.name, text, hint)
 
 
 def _taken_ports(design: Design, server: Server, server_facts: ServerFacts) -> Iterator[Finding]:
@@ -122,7 +127,8 @@ def address_findings(site: Site, server: Server, server_facts: ServerFacts) -> I
     present = [ip_interface(address) for addresses in server_facts.networks.values() for address in addresses]
     if ip_address(server.address) not in [interface.ip for interface in present]:
         usable = [str(interface.ip) for interface in present if not interface.is_link_local]
-        hint = f'address = "{usable[0]}", and ssh = "{server.address}" for this computer' if usable else "add it"
+        key = "ssh" if is_private(server.address) else "public"
+        hint = f'address = "{usable[0]}", and {key} = "{server.address}"' if usable else "add it"
         yield Finding("error", server.name, f"none of its network interfaces has {server.address}", hint)
     yield from _public_addresses(site, server, present)
     moved_by_arp = server.has(Role.LB) and not site.option(MoverOptions).provider
