@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from colonnade.errors import UserError
-from colonnade.operations.dumps.copy_data import scratch_folder
+from colonnade.operations.dumps.scratch import scratch_folder
 
 
 def test_a_full_disk_is_named_and_the_folder_is_deleted(tmp_path, monkeypatch):

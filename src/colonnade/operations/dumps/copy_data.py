@@ -2,13 +2,8 @@
 
 from __future__ import annotations
 
-import errno
-import os
-from collections.abc import Iterator
-from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from colonnade.components.shared.postgres.psql import psql
 from colonnade.errors import Exit, UserError
@@ -20,6 +15,7 @@ from colonnade.operations.caches import EMPTIED
 from colonnade.operations.database_servers import find_primary
 from colonnade.operations.dumps.dump_mask import Mask
 from colonnade.operations.dumps.dumps import export_database, plan_database_import, run_import
+from colonnade.operations.dumps.scratch import scratch_folder
 from colonnade.operations.dumps.sources import Source
 from colonnade.operations.session import Session
 from colonnade.operations.uploads.uploads import copy_uploads
@@ -29,7 +25,6 @@ from colonnade.spec.user_text import read_text
 # See job_runs.py. In the database, so that it arrives together with the data, and holds on servers that join later.
 JOBS_OFF = "colonnade.jobs_off"
 STOP_JOBS = f"CREATE SCHEMA IF NOT EXISTS colonnade; CREATE TABLE IF NOT EXISTS {JOBS_OFF} ()"
-ON_DISK = "/var/tmp"  # noqa: S108 - only the parent of a private folder
 """On Debian 13, /tmp is memory."""
 
 
@@ -83,16 +78,3 @@ async def _require_this_version(*sites: Site) -> None:
         async with open_fleet(site.servers, site.access) as fleet:
             if unfinished := require_same_version(server_versions(await read_identities(fleet)), site.name):
                 raise UserError(site.name, unfinished)
-
-
-@contextmanager
-def scratch_folder() -> Iterator[Path]:
-    """Gives a private folder, and deletes it afterwards. Raises UserError if its disk becomes full."""
-    parent = os.environ.get("TMPDIR") or ON_DISK
-    try:
-        with TemporaryDirectory(prefix="colonnade-", dir=parent) as folder:
-            yield Path(folder)
-    except OSError as error:
-        if error.errno not in (errno.ENOSPC, errno.EDQUOT):
-            raise
-        raise UserError(parent, "has no room for the data", "set TMPDIR to a folder on a larger disk") from error

@@ -6,7 +6,6 @@ from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from colonnade.components.pgbackrest.api import ROOT
 from colonnade.errors import UserError
@@ -28,6 +27,7 @@ from colonnade.operations.dumps.exact_export import ExactDump, export_exactly
 from colonnade.operations.dumps.exact_load import load_cron_jobs, load_exactly
 from colonnade.operations.dumps.new_database import NewDatabase
 from colonnade.operations.dumps.room import room_of
+from colonnade.operations.dumps.scratch import scratch_folder
 from colonnade.operations.opening.opening import open_operation
 from colonnade.operations.opening.unfinished_restore import (
     app_restore_mark,
@@ -61,8 +61,8 @@ async def restore_app(
         databases = Fleet({name: fleet.remotes[name] for name in fleet.reached(site.with_role(Role.DB))})
         restore = _AppRestore(session, AppServers(session.layout(), fleet, app), databases, moment, request)
         changes = await restore.confirm(yes)
-        with TemporaryDirectory(prefix="colonnade-") as folder:
-            await restore.replace_database(await restore.export(Path(folder)), command)
+        with scratch_folder() as folder:
+            await restore.replace_database(await restore.export(folder), command)
         await forget_migrations([restore.servers])
         await match_releases(session, changes, request.release)
         await restore.open_app()
