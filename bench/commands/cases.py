@@ -94,7 +94,11 @@ WITH_AIMS = (
         rounds=3,
         aim=Aim("the same among 30 files", prepare.deploy_of_few_files, 1.5),
     ),
-    of_rows("db export web.dump --app web", aim=Aim("`pg_dump`", prepare.pg_dump, 1.2)),
+    of_rows(
+        "db export web.dump --app web",
+        before=(prepare.rows, prepare.no_dump),
+        aim=Aim("`pg_dump`", prepare.pg_dump, 1.2),
+    ),
     one(
         "db import web.dump --app web --yes",
         ROWS,

@@ -177,6 +177,10 @@ def _fill(site: Site) -> str:
     return inputs.FILL.format(orders=200_000 * site.scale)
 
 
+def no_dump(site: Site) -> None:
+    (site.folder / "web.dump").unlink(missing_ok=True)
+
+
 def dump(site: Site) -> None:
     """Leaves the rows in a dump, and not in the database."""
     if not (site.folder / "web.dump").exists():

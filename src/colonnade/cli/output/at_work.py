@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from stat import S_ISFIFO
 from threading import Event, Thread
-from time import monotonic
+from time import monotonic, process_time
 
 from colonnade.cli.output import live_area
 from colonnade.model.progress import WaitLine
@@ -58,7 +58,8 @@ _speakers: list[Thread] = []
 @contextmanager
 def shown_at_work(command: str, *, may_prompt: bool = False) -> Iterator[None]:
     """Breaks each silence of the block. A terminal gets a line that is redrawn, and anything else plain lines."""
-    started = monotonic()
+    # Python's start has been silent too, and is nearly all processor time.
+    started = monotonic() - process_time()
     silence = Silence(started)
     # A prompt or a pager may draw on the same terminal.
     redraws = live_area.is_available() and not may_prompt and not S_ISFIFO(os.fstat(sys.stdout.fileno()).st_mode)
