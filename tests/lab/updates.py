@@ -36,7 +36,8 @@ def publish(site: LabSite, number: int, *packages: str, broken: tuple[str, ...] 
     """A higher version of each package, on every machine; a number that is higher than the last one's."""
     versions = dict.fromkeys(packages, f"+test{number}")
     words = shlex.quote(json.dumps([versions, broken]))
-    on_all(site, f"python3 -I - {words}", PROGRAM.read_bytes())
+    # A machine that crashes loses what it has not flushed.
+    on_all(site, f"python3 -I - {words} && sync --file-system /srv/updates", PROGRAM.read_bytes())
 
 
 def reboot_required(site: LabSite, *servers: str) -> None:
