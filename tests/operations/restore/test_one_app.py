@@ -198,7 +198,8 @@ def test_more_tables_than_the_lock_table_holds_come_back(server, session):
 
     restore(session, moment)
     next_values = "SELECT nextval('tenant_1.table_1_id_seq'), nextval('tenant_1.table_2_id_seq')"
-    assert server.ask(AS_APP + next_values) == "1|8"
+    # Nobody knows how far the dropped sequence had come, so it skips a million values.
+    assert server.ask(AS_APP + next_values) == "1000001|8"
 
 
 def test_a_view_of_the_runs_and_a_sequence_that_has_outgrown_its_type_stop_no_restore(server, session):
