@@ -31,7 +31,7 @@ class Postgres:
 
 
 DEFAULT = Postgres("17")
-"""The version of Debian 13, and of a site that no server has told of another."""
+"""The version of Debian 13. A site has this version unless one of its servers reports another."""
 
 
 def first_postgres(versions: Iterable[str]) -> Postgres:

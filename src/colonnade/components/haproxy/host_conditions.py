@@ -23,9 +23,9 @@ def _in_chunks(values: Sequence[str]) -> Iterator[Sequence[str]]:
 
 def servers_within(site: Site, networks: Sequence[str]) -> list[str]:
     """Returns the servers' addresses that the networks include without naming them."""
-    wider = [network for network in map(ip_network, networks) if network.num_addresses > 1]
+    subnets = [network for network in map(ip_network, networks) if network.num_addresses > 1]
     addresses = (address for server in site.servers for address in (server.address, *server.public))
-    return [address for address in addresses if any(ip_address(address) in network for network in wider)]
+    return [address for address in addresses if any(ip_address(address) in network for network in subnets)]
 
 
 def known_hosts(site: Site) -> str:

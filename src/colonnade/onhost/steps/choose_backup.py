@@ -361,7 +361,7 @@ def _parse_backup(entry: Document) -> Backup:
 
 
 def require_usable_version(of_backup: str, of_site: str) -> None:
-    """Raises NoBackup unless the site can run the backup. Only a standby has the programs for an older version."""
+    """Raises NoBackup unless the site can run the backup. Only a standby has the programs of an older PostgreSQL."""
     if not of_site or of_backup == of_site or (int(of_backup) < int(of_site) and os.path.exists(STANDS_BY)):
         return
     problem = f"the backup is one of PostgreSQL {of_backup}, and these servers have PostgreSQL {of_site}"
