@@ -14,12 +14,13 @@ import pytest
 from colonnade.components import discover
 from colonnade.components.app.api import RELEASES
 from colonnade.components.tls.authorities import signer
-from colonnade.model import postgres, recovery, revision
+from colonnade.model import recovery, revision
 from colonnade.model.authority import Authority
 from colonnade.model.design import Design
 from colonnade.model.resources import File, Unit
 from colonnade.onhost.lib import manifest, metrics, ssh_keys, standby_paths
 from colonnade.onhost.lib.document_versions import VERSIONS
+from colonnade.onhost.lib.postgres import RECORD as POSTGRES_RECORD
 from colonnade.onhost.lib.unit_names import instance_name
 from colonnade.onhost.programs.patroni import failover
 from colonnade.onhost.steps import events, lock, release_state, takeover_record
@@ -114,7 +115,7 @@ STATE = (
     (release_state.ROOT, "/srv/colonnade", "Servers seem to have no release, and a rollback finds none."),
     (RELEASES, "/srv/colonnade", "New servers get no release."),
     (lock.PATH, "/run/colonnade.lock", "Operators with two versions apply at the same time."),
-    (postgres.RECORD, "/etc/colonnade/postgresql-version", "The site is taken for one on PostgreSQL 17."),
+    (POSTGRES_RECORD, "/etc/colonnade/postgresql-version", "The site is taken for one on PostgreSQL 17."),
     (revision.PATH, "/etc/colonnade/secrets-revision", "An old secrets file brings revoked passwords back."),
     (recovery.HAS_DATABASE, "/etc/colonnade/has-database", "Blank servers start an empty database."),
     (recovery.LOST, "/etc/colonnade/lost-servers", "A recovered site stops serving."),

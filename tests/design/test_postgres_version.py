@@ -10,9 +10,9 @@ from colonnade.apply.plan import make_plan
 from colonnade.components import discover
 from colonnade.design import design
 from colonnade.model.app import Database
-from colonnade.model.postgres import RECORD
 from colonnade.model.resources import File, Package
 from colonnade.model.site import Role
+from colonnade.onhost.lib.postgres import RECORD
 from colonnade.onhost.steps import choose_backup
 from colonnade.onhost.steps import read as agent
 from tests.apply.world import applied, read

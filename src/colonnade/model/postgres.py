@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass
 
-RECORD = "/etc/colonnade/postgresql-version"
 SERVER_PACKAGE = "postgresql-{version}"
 
 

@@ -15,9 +15,10 @@ from types import SimpleNamespace
 
 from colonnade.components.haproxy.api import route_visitors
 from colonnade.errors import UserError
-from colonnade.model.postgres import DEFAULT, RECORD, Postgres
+from colonnade.model.postgres import DEFAULT, Postgres
 from colonnade.onhost.lib import standby_paths as paths
 from colonnade.onhost.lib.answers import Failed
+from colonnade.onhost.lib.postgres import RECORD
 from colonnade.onhost.programs.standby import standby_watch
 from colonnade.onhost.steps import takeover_marks, takeover_record
 from colonnade.operations import serving_site

@@ -22,12 +22,12 @@ from colonnade.components.shared.programs import shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
 from colonnade.model.layout import OPERATORS, Layout, Listener, Offer
-from colonnade.model.postgres import RECORD as POSTGRES_RECORD
 from colonnade.model.resources import ARCHIVES, Directory, File, Package, Resource, Task, Unit
 from colonnade.model.revision import PATH as REVISION
 from colonnade.model.revision import revision_text
 from colonnade.model.site import Role, Server, Site
 from colonnade.model.sizes import size_in_bytes
+from colonnade.onhost.lib.postgres import RECORD as POSTGRES_RECORD
 from colonnade.onhost.lib.slices import APPS, BACKGROUND
 from colonnade.onhost.steps.candidates import LEASES
 

@@ -8,8 +8,8 @@ from time import perf_counter
 
 from colonnade.components.pgbackrest.api import CONVERT
 from colonnade.errors import UserError
-from colonnade.model.postgres import RECORD
 from colonnade.model.scripts import durable_write
+from colonnade.onhost.lib.postgres import RECORD
 from colonnade.onhost.lib.standby_paths import CONVERTED, REHEARSED
 from colonnade.operations.serving_site import require_partner
 from colonnade.operations.standby.choices import most_advanced
