@@ -11,6 +11,7 @@ from colonnade.model.recovery import STALE_CACHE
 from colonnade.model.site import Role, Site
 from colonnade.onhost.steps.cached_keys import delete_keys
 from colonnade.onhost.steps.unfinished import read_mark
+from colonnade.operations.maintenance import switch_maintenance
 from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
 from colonnade.remote.marks import set_mark
@@ -49,13 +50,15 @@ async def try_clear_stale(site: Site, fleet: Fleet) -> list[App]:
 
 
 async def clear_stale(site: Site, fleet: Fleet, log: Log) -> None:
-    """Like `try_clear_stale`, but waits for a failover. A Valkey without a primary keeps no database stopped."""
+    """Like `try_clear_stale`, but waits for a failover. An app whose Valkey stays outdated goes into maintenance."""
     wait = Wait(FAILOVER, 1.0)
     with waiting_for(server_lines(log), site.name, "Valkey to delete sessions and cached values"):
         while (stale := await try_clear_stale(site, fleet)) and await wait.pause():
             pass
     for app in stale:
-        log(f"warning: the Valkey of {app.spec_name} has no primary, and keeps outdated values: colonnade recover")
+        await switch_maintenance(site, fleet, "on", [app.name])
+        log(f"warning: {app.spec_name} stays in maintenance, because its Valkey has outdated values and no primary")
+        log(f"  try: colonnade recover, and then colonnade maintenance off --app {app.spec_name}")
 
 
 async def _delete(site: Site, fleet: Fleet, app: App, *, keep_queues: bool) -> bool:

@@ -13,7 +13,7 @@ from colonnade.components.haproxy.api import FILE
 from colonnade.errors import UserError
 from colonnade.onhost.steps import pausing
 from colonnade.onhost.steps.background import pause_mark
-from colonnade.operations import maintenance
+from colonnade.operations import caches, maintenance
 from colonnade.operations.backup.recovery_target import Goal
 from colonnade.operations.deploy.servers.server_steps import AppServers
 from colonnade.operations.dumps.room import Room
@@ -185,3 +185,14 @@ def test_an_app_serves_again_after_a_failure_unless_an_attempt_may_have_replaced
     with pytest.raises(UserError, match="no runs"):
         site.run(ONE_APP)
     assert site.closed() == closed
+
+
+def test_an_app_whose_valkey_stays_outdated_stays_in_maintenance(site, monkeypatch):
+    async def replace_data(steps, _):
+        await caches.clear_stale(steps.session.site, steps.fleet, steps.session.log)
+
+    monkeypatch.setattr(caches, "FAILOVER", 0)
+    site.steps.note(caches, "try_clear_stale", lambda of_site, _: [app for app in of_site.apps if app.name == "web"])
+    monkeypatch.setattr(restore._Restore, "replace_database", replace_data)
+    site.steps.run(*SITE)
+    assert site.closed() == CLOSED

@@ -63,7 +63,7 @@ async def hide_page(session: Session, fleet: Fleet, apps: Collection[App], resto
         await fleet.require(turn_off(app.name, BALANCER), problem, owned)
         await set_mark(fleet, note_path("page", app.name), None, problem, owned)
         if stays_on(states, restore):
-            session.log(f"{app.spec_name} stays in maintenance, as it was before: {_open_command(app)}")
+            session.log(f"{app.spec_name} stays in maintenance: {_open_command(app)}")
 
 
 async def pause_app(servers: AppServers, log: Log) -> None:
