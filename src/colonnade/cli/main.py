@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import ast
-import atexit
 import codecs
 import gc
 import locale
@@ -221,7 +220,6 @@ def _exit(code: int) -> NoReturn:
 
     Python would first take apart all that it has loaded, which costs another tenth of a second.
     """
-    atexit._run_exitfuncs()
     try:
         sys.stdout.flush()
         sys.stderr.flush()

@@ -89,6 +89,8 @@ def shown_at_work(command: str, *, may_prompt: bool = False) -> Iterator[None]:
         yield
     finally:
         end_at_work()
+        # An interrupted step may have left its lines.
+        live_area.stop()
 
 
 def end_at_work() -> None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import atexit
 import os
 import sys
 from collections.abc import Callable, Iterator, Sequence
@@ -73,7 +72,7 @@ def remove(key: object) -> None:
     with _lock:
         _blocks.pop(key, None)
         if not _blocks:
-            _stop()
+            stop()
 
 
 @contextmanager
@@ -82,7 +81,7 @@ def hidden() -> Iterator[None]:
     global _is_hidden
     with _lock:
         _is_hidden = True
-        _stop()
+        stop()
     try:
         yield
     finally:
@@ -124,8 +123,7 @@ def _draw(width: Callable[[], int]) -> Text:
     return Text("\n").join(drawn)
 
 
-@atexit.register
-def _stop() -> None:
+def stop() -> None:
     """Erases the lines, and shows the cursor again."""
     global _live
     if live := _live:
