@@ -274,7 +274,6 @@ def test_no_script_prints_the_marks_of_unfinished_work():
 
 OWN_MARKS = {
     "components/deploy_keys/grant.py": "a deploy key's named script",
-    "observe/standby.py": "reads a takeover's stage for an error's hint",
     "operations/recover/promote.py": "the mark is a drop-in that holds Patroni back, in one script with its reload",
     "operations/recover/read.py": "one of the answers of a survey",
 }

@@ -8,6 +8,7 @@ import pytest
 
 from colonnade.cli.main import build
 from colonnade.model.verbs import VERBS
+from colonnade.onhost.lib import manifest
 from colonnade.onhost.steps import lock, release_state
 from colonnade.operations.deploy.visitors.visitor_log import VisitorLog
 from colonnade.operations.opening import opening
@@ -45,7 +46,12 @@ class Steps:
                 return f"{root_of(remote.server.name)}{value}" if str(value).startswith("/") else value
 
             with self.monkeypatch.context() as patch:
-                for owner, name in ((release_state, "ROOT"), (release_state, "LOCK"), (lock, "PATH")):
+                for owner, name in (
+                    (release_state, "ROOT"),
+                    (release_state, "LOCK"),
+                    (lock, "PATH"),
+                    (manifest, "MANIFEST"),
+                ):
                     patch.setattr(owner, name, moved(getattr(owner, name)))
                 return step(*map(moved, arguments))
 

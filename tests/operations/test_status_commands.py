@@ -38,7 +38,9 @@ def fleet(monkeypatch):
     monkeypatch.setattr(drains, "drained_by_operator", lambda drain: "true")
     apps = {APP: {"is_attended": False, "intent": {}, "live_number": 0, "changes": ["restart"]}}
     monkeypatch.setattr(
-        unfinished_changes, "ask", AsyncMock(return_value={"operations": [], "holder": "", "apps": apps})
+        unfinished_changes,
+        "ask",
+        AsyncMock(return_value={"operations": [], "holder": "", "apps": apps, "last_apply": [0, True]}),
     )
     return Fleet({server.name: Shell(server) for server in LAYOUT.site.servers})
 

@@ -8,8 +8,9 @@ from colonnade.errors import UserError
 from colonnade.observe.site_identity import read_identities
 from colonnade.onhost.lib.standby_paths import UNFINISHED_TAKEOVER
 from colonnade.onhost.steps.site_identity import Identity
+from colonnade.onhost.steps.unfinished import read_mark
+from colonnade.remote.agent import ask
 from colonnade.remote.fleet import Fleet
-from colonnade.remote.texts import read_texts
 
 
 async def serving_partner(fleet: Fleet) -> tuple[str, str] | None:
@@ -37,8 +38,8 @@ async def require_serving(fleet: Fleet) -> None:
 
 async def refusal(fleet: Fleet, partner: str, option: str) -> UserError:
     """Returns the error of a site that stands by. During a takeover its partner may not serve either."""
-    stages = await read_texts(fleet, dict.fromkeys(fleet.remotes, f"cat {UNFINISHED_TAKEOVER}"))
-    if stage := max(stages.values(), default="").strip():
+    stages, _ = await fleet.run_on(lambda remote: ask(remote, read_mark, UNFINISHED_TAKEOVER, "cannot be read"))
+    if stage := max(filter(None, stages.values()), default=""):
         problem = "a takeover is unfinished, and this site stands by; nothing was changed"
         return UserError("", problem, takeover_command(stage, option))
     return standing_by(partner, option)

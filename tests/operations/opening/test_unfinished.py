@@ -1,6 +1,7 @@
 """An operation warns of what others have left unfinished."""
 
 import asyncio
+import json
 from dataclasses import replace
 from datetime import UTC, datetime
 
@@ -8,16 +9,17 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.model.partner import Partner
-from colonnade.observe import unfinished_changes
+from colonnade.observe import standby, unfinished_changes
 from colonnade.observe.standby import refusal
 from colonnade.observe.status import judge
+from colonnade.onhost.lib import manifest
 from colonnade.onhost.lib.files import exclusive
 from colonnade.operations.opening import opening, unfinished
 from colonnade.operations.opening.lock import holder
 from colonnade.operations.operator import Operator
 from colonnade.operations.session import load_session
 from colonnade.operations.status_report import StatusReport, beginning_with
-from colonnade.remote.connection import Remote, Result
+from colonnade.remote.connection import Remote
 from colonnade.remote.fleet import Fleet
 from colonnade.spec.secrets.contents import Rotation, Secret
 from colonnade.spec.secrets.rotation import begin
@@ -108,6 +110,22 @@ def test_status_begins_with_what_no_command_is_at_work_on_and_changes_nothing(st
     assert (tmp_path / lease).exists()
 
 
+def test_status_names_an_apply_that_has_finished_on_no_server(steps, warnings, tmp_path):
+    def record(server, number, finished):
+        last_apply = {"history": [{"number": number, "finished": finished}]}
+        mark(tmp_path, f"{server}{manifest.MANIFEST}", json.dumps({"last_apply": last_apply}))
+
+    session = load_session(steps.spec, None)
+    record("a", 6, True)
+    record("b", 7, False)
+    assert list(map(str, read_abandoned(session))) == ["an apply is unfinished: colonnade apply"]
+    mark(tmp_path, "a/run/colonnade.lock", holder("scale"))
+    with exclusive(str(tmp_path / "a/run/colonnade.lock"), 0):
+        assert read_abandoned(session) == []
+    record("a", 7, True)
+    assert read_abandoned(session) == []
+
+
 def test_a_deploy_waits_until_the_database_of_a_takeover_runs(steps, warnings, tmp_path):
     session = load_session(steps.spec, None)
     site = replace(session.site, partner=Partner("old", None, (), True, None, ""))
@@ -127,11 +145,11 @@ def test_a_deploy_waits_until_the_database_of_a_takeover_runs(steps, warnings, t
 @pytest.mark.parametrize(
     ("stage", "hint"),
     [
-        (b"", "run the command without -e"),
-        (b"begun\n", "colonnade take-over"),
-        (b"hands-over\n", "run take-over without -e"),
+        (None, "run the command without -e"),
+        ("begun", "colonnade take-over"),
+        ("hands-over", "run take-over without -e"),
     ],
 )
 def test_a_standby_sends_nobody_to_its_partner_during_a_takeover(steps, stage, hint):
-    steps.note(Remote, "run", Result(0, stage, b""))
+    steps.note(standby, "ask", stage)
     assert asyncio.run(refusal(fleet_of(load_session(steps.spec, None)), "old", "without -e")).hint.startswith(hint)

@@ -32,6 +32,11 @@ def read_last_apply() -> Document | None:
     return record
 
 
+def progress_of(history: Sequence[Document]) -> tuple[int, bool]:
+    """Returns the number of a history's last apply, and whether that has finished."""
+    return (history[-1]["number"], history[-1].get("finished", True)) if history else (0, True)
+
+
 def text(path: str) -> str | None:
     """Returns the file's text, or None if it cannot be read."""
     try:

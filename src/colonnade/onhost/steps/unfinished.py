@@ -17,6 +17,7 @@ from colonnade.onhost.lib.answers import Document, Failed
 from colonnade.onhost.lib.commands import run
 from colonnade.onhost.lib.files import NEW, exclusive, flush, write_atomically
 from colonnade.onhost.steps import lock, release_state
+from colonnade.onhost.steps.content import progress_of, read_last_apply
 from colonnade.onhost.steps.release_state import discard, one_at_a_time, root_of, text
 
 PREFIX = "unfinished-"
@@ -39,6 +40,8 @@ class Marks(TypedDict):
     holder: str
     """Who holds the site's lock here."""
     apps: dict[str, AppMarks]
+    last_apply: tuple[int, bool]
+    """The number of the last change of the spec that has begun here, and whether its apply has finished."""
 
 
 def write_mark(path: str, text: str | None, problem: str) -> None:
@@ -78,6 +81,7 @@ def read_marks(kinds: Mapping[str, str], apps: Sequence[str], ending_leases: str
         "operations": [(kind, text(path)) for path, kind in paths if not path.endswith(NEW)],
         "holder": text(lock.PATH) if _is_locked(lock.PATH) else "",
         "apps": {app: _app_marks(app) for app in apps if os.path.isdir(root_of(app))},
+        "last_apply": progress_of((read_last_apply() or {}).get("history", [])),
     }
 
 

@@ -21,7 +21,7 @@ from colonnade.model.plan import LastApply
 from colonnade.model.site import Role, Site
 from colonnade.model.spec_history import AppliedSpec, History, all_finished
 from colonnade.onhost.steps.apply import carry_out
-from colonnade.onhost.steps.content import read_last_apply
+from colonnade.onhost.steps.content import progress_of, read_last_apply
 from colonnade.onhost.steps.plan_steps import Answer, RecordApply
 from colonnade.remote.agent import ask, follow
 from colonnade.remote.connection import Remote
@@ -63,12 +63,8 @@ def older_colonnade_error(site: Site, actual: Mapping[str, Actual]) -> UserError
 def newest_history(records: Iterable[Mapping[str, Any] | None]) -> History:
     """Return the newest history among the servers' `last_apply` records."""
     histories = [record["history"] for record in records if record and record.get("history")]
-    newest: list[dict[str, Any]] = max(histories, key=_progress, default=[])
+    newest: list[dict[str, Any]] = max(histories, key=progress_of, default=[])
     return tuple(from_fields(AppliedSpec, applied) for applied in newest)
-
-
-def _progress(history: list[dict[str, Any]]) -> tuple[int, bool]:
-    return history[-1]["number"], history[-1].get("finished", True)
 
 
 async def read_history(site: Site, fleet: Fleet) -> History:

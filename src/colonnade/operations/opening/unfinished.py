@@ -57,6 +57,9 @@ class Unfinished:
         return Finding(severity, self.where or site.name, f"{self.title} is unfinished", self.command, days=days)
 
 
+APPLY = Unfinished("an apply", "colonnade apply", ("apply",))
+
+
 async def read_unfinished(session: Session, fleet: Fleet) -> list[Unfinished]:
     """Return the unfinished operations that the answering servers and the secrets file show. Needs the site's lock.
 
@@ -72,7 +75,12 @@ def abandoned(session: Session, marks: Mapping[str, Marks]) -> list[Unfinished]:
     def is_attended(operation: Unfinished) -> bool:
         return any(f"), {verb}, since " in holders for verb in operation.verbs)
 
-    return [operation for operation in _from_marks(session, marks) if not is_attended(operation)]
+    operations = [operation for operation in _from_marks(session, marks) if not is_attended(operation)]
+    # Several commands apply, and an app's own mark says more.
+    if marks and not holders and not any(operation.command == APPLY.command for operation in operations):
+        _, has_finished = max(of_server["last_apply"] for of_server in marks.values())
+        operations += [] if has_finished else [APPLY]
+    return operations
 
 
 def _from_marks(session: Session, marks: Mapping[str, Marks]) -> list[Unfinished]:
