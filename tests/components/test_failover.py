@@ -339,10 +339,12 @@ def test_the_lease_stays_if_a_key_changes_between_the_decision_and_the_deletion(
     ("ports", "state", "answers"),
     [
         ({5432, 8008}, "unknown", True),
+        # A PostgreSQL that starts listens before it recovers.
+        ({5432, 8008}, "starting", True),
         ({8008}, "stopping", True),
         ({8008}, None, True),
         ({8008}, "restarting", True),
-        *(({8008}, state, False) for state in ("unknown", "crashed", "stopped", "start failed")),
+        *(({8008}, state, False) for state in ("unknown", "crashed", "stopped", "starting", "start failed")),
         (set(), None, False),
     ],
 )

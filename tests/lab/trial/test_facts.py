@@ -93,6 +93,7 @@ def test_a_changed_process_restarts_nothing_else(trial):
         "missing_library": {"answers 500": "", "the library libvips.so.42": 'packages = ["libvips42"]'},
         "write": {"answers 500": "", "cannot write exports": "write below media"},
         "sqlite_file": {"SQLite database media/tasks.db open for writing": "DATABASE_URL"},
+        "debugging": {"settings for development: DEBUG = True": "has read, and not found, SHOP_MODE"},
         "mail": {"answers 500": "", "cannot connect to smtp.example.com:2525": '"587/tcp", "2525/tcp"]'},
         "health": {"the health page /healthz uses the database": "health = "},
         "static_file": {"/assets/site.js answers 404": 'static = "assets" and static_url = "/assets/"'},
