@@ -46,6 +46,15 @@ def test_a_backup_and_a_weight_are_said() -> None:
     }
 
 
+def test_only_the_hop_to_the_same_servers_nginx_has_no_tls() -> None:
+    hops = re.findall(r"server (\w+) (\S+):8443( ssl verify required)?", file_of(designed("trio"), "b", CONFIG))
+    assert {(name, address == "127.0.0.1", bool(tls)) for name, address, tls in hops} == {
+        ("a", False, True),
+        ("b", True, False),
+        ("c", False, True),
+    }
+
+
 def test_visitors_stay_on_one_server_only_when_asked() -> None:
     assert "cookie" not in config(balanced(sticky=False))
     text = config(balanced(sticky=True))
@@ -138,4 +147,5 @@ def config(site: Site) -> str:
 def servers(text: str) -> dict[str, str]:
     """Name: the rest of its line, of the web servers that are checked."""
     backend = text.partition("\nbackend web\n")[2].partition("\nbackend ")[0]
-    return {name: rest.rstrip() for name, rest in re.findall(r"^    server (\S+) (.*)$", backend, re.MULTILINE)}
+    without_tls = re.sub(r" ssl .* alpn \S+", "", backend)
+    return {name: rest.rstrip() for name, rest in re.findall(r"^    server (\S+) (.*)$", without_tls, re.MULTILINE)}

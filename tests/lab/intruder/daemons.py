@@ -24,6 +24,7 @@ ATTEMPTS = (
     Attempt("the cache's exporter answers", f"{CURL} https://b:9121/metrics", REFUSED),
     Attempt("HAProxy shows its numbers", f"{CURL} https://b:9101/metrics", REFUSED),
     Attempt("nginx takes forged headers", f"{CURL} https://b:8443/-/nginx", REFUSED),
+    Attempt("nginx takes forged headers without TLS", f"{CURL} http://127.0.0.1:8443/-/nginx", REFUSED),
     Attempt("the other app's worker, past the balancers", f"{CURL} https://b:8101/healthz", REFUSED),
     Attempt("the same on the same server", f"{CURL} https://a:8101/healthz", REFUSED),
 )

@@ -192,7 +192,10 @@ def test_a_server_that_has_missed_a_hotfix_runs_nothing_until_apply(trio, write_
     trio.lab("stop", "c")
     trio.primary("patroni")
     write_page(3)
-    (trio.spec.parent.parent / "guestbook/static/hotfix.css").write_text("p {}")
+    static = trio.spec.parent.parent / "guestbook/static"
+    changed = next(static.glob("*.css"))
+    for file in (changed, static / "hotfix.css"):
+        file.write_text("p {}")
     print(trio.run("deploy", "-e", "lab", "--reachable").stderr)
     with configured(trio, 'env.COLOR = "blue"'):
         # As a web server, c also misses the drain of the workers without COLOR.
@@ -207,6 +210,7 @@ def test_a_server_that_has_missed_a_hotfix_runs_nothing_until_apply(trio, write_
         assert set(answers) == {"3 blue"}
         for name, status in (("hotfix", 200), ("absent", 404)):
             assert {asked(trio, trio.session.site.domain, f"/static/{name}.css")[0] for _ in range(12)} == {status}
+        assert {asked(trio, trio.session.site.domain, f"/static/{changed.name}")[2] for _ in range(12)} == {"p {}"}
         assert '"status":444' in on(trio, "c", f"sleep 1; cat {ACCESS_LOG.path}")
         starts = on(trio, "c", "systemctl show --all -P ExecMainStartTimestampMonotonic 'colonnade-web*.service'")
         assert set(starts.split()) == {"0"}

@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 import pytest
 
 from colonnade.cli.output.releases import as_document, listed
-from colonnade.components.app.record_watch import read_missed
+from colonnade.components.local_proxy.record_watch import read_missed
 from colonnade.errors import UserError
 from colonnade.model.probe import Output, Reading
 from colonnade.model.site import Role

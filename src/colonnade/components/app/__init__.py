@@ -10,7 +10,6 @@ from colonnade.components.app import (
     job_metrics,
     migration_guard,
     package_services,
-    record_watch,
     worker_watch,
 )
 from colonnade.components.app.alerts import alerts
@@ -21,6 +20,7 @@ from colonnade.components.app.sandbox import APPLIED, RELEASES, WORKERS, account
 from colonnade.components.app.settings import settings_files
 from colonnade.components.app.unit_file import SERVICES, STOP_PROGRAM, TRANSLATE_PORT, templates_of
 from colonnade.components.app.workers import instances, port, serves, unit
+from colonnade.components.local_proxy.api import record_watch
 from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.daemon_faults import Daemon, daemon_faults
 from colonnade.components.shared.journals import restarts_journal

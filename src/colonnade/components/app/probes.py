@@ -8,12 +8,12 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 from functools import partial
 
-from colonnade.components.app import record_watch
 from colonnade.components.app.background import process_unit, running_instance
 from colonnade.components.app.old_copies import old_copies_probe
 from colonnade.components.app.sandbox import RELEASES, WORKERS, account, root, temporary_folders
 from colonnade.components.app.workers import environment_of, serves, unit
 from colonnade.components.base.api import journal_bytes
+from colonnade.components.local_proxy.api import record_watch
 from colonnade.components.shared.journals import journal_of
 from colonnade.model.app import App
 from colonnade.model.layout import Layout
@@ -136,7 +136,7 @@ def probes(layout: Layout, server: Server) -> Iterable[Probe]:
         yield from _background_probes(app)
         yield bounds_probe(layout, app)
         yield old_copies_probe(app)
-    yield from record_watch.probes(layout)
+    yield from record_watch.probes(layout, server)
 
 
 def worker_probes(layout: Layout, server: Server, app: App) -> Iterable[Probe]:

@@ -116,8 +116,8 @@ def connection_limit(options: HaproxyOptions) -> Limit:
 
 
 @lru_cache(maxsize=16)
-def config(layout: Layout) -> str:
-    """Returns the text of haproxy.cfg. It is the same on every load balancer."""
+def config(layout: Layout, own_nginx: str) -> str:
+    """Returns the text of haproxy.cfg. `own_nginx` is the load balancer's name if it is a web server too."""
     site = layout.site
     certificates, custom_apps = site.option(CertificateOptions), apps_with_custom_domains(site)
     orders_certificates = ordered_names(site) or (custom_apps and certificates.directory)
@@ -134,6 +134,7 @@ def config(layout: Layout) -> str:
         options=site.option(HaproxyOptions),
         silent=max(1, site.option(HaproxyOptions).connections // 5),
         webs=[(site.by_name[listener.server], listener) for listener in layout.listeners_of("nginx", "web")],
+        own_nginx=own_nginx,
         targets=balancer_targets(layout),
         web_name=site.role_name(Role.WEB),
         pages=pages(layout),
@@ -204,7 +205,8 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         files += [domains.CRT_LIST, domains.ROUTES, domains.STATES]
     if layout.site.partner:
         files.append(partner.FILE)
-    yield File(CONFIG, config(layout), prepare=make_files(*files), check="haproxy -c -f {path}")
+    text = config(layout, server.name if server.has(Role.WEB) else "")
+    yield File(CONFIG, text, prepare=make_files(*files), check="haproxy -c -f {path}")
     most_files = open_files(layout, server).value
     yield File(
         DROP_IN, render("haproxy", DROP_IN, ended=ENDED, chroot=CHROOT, sockets=CHROOT + SOCKETS, files=most_files)
@@ -247,7 +249,8 @@ def drains(layout: Layout, server: Server) -> Iterable[Drain]:
         yield balancer_health.balancer_drain(server)
     for web in layout.listeners_of("nginx", "web"):
         if web.server == server.name:
-            backend = Backend("web", (Member(server.name, web.port, server.weight, tls=True),), BALANCER, DRAINED)
+            member = Member(server.name, web.port, server.weight, tls=True)
+            backend = Backend("web", (member,), BALANCER, DRAINED, CONFIG)
             for balancer in layout.with_role(Role.LB):
                 yield Drain("nginx", server.name, balancer.name, *backend.commands)
 

@@ -6,13 +6,14 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import cache, lru_cache
 
-from colonnade.components.local_proxy import relay
+from colonnade.components.local_proxy import record_watch, relay
 from colonnade.components.local_proxy.alerts import alerts
 from colonnade.components.local_proxy.options import LocalProxyOptions
 from colonnade.components.local_proxy.paths import (
     CA,
     CANCEL_SOCKETS,
     CONFIG,
+    NAME,
     PATRONI_SOCKET,
     POSITION_SOCKETS,
     ROOT,
@@ -74,7 +75,6 @@ from colonnade.onhost.lib.unit_names import slot_of
 UNIT = "/etc/systemd/system/colonnade-endpoints.service"
 SOCKETS_DROP_IN = f"{UNIT}.d/50-sockets.conf"
 WEIGHT_DROP_IN = f"{UNIT}.d/60-weight.conf"
-NAME = "colonnade-endpoints.service"
 USER = ENDPOINTS_USER
 DRAINED = f"{FOLDER}/endpoints"
 # `PASSWORD:WORKER` in a request; the worker that answered in its answer.
@@ -122,8 +122,9 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
 
 
 def is_ready_checked(site: Site) -> bool:
-    """Return whether an app server may be unable to serve while its workers are healthy, and another can serve."""
-    return bool(site.with_role(Role.DB)) and (len(site.with_role(Role.APP)) > 1 or bool(apps_with_uploads(site)))
+    """Return whether app servers report their state: another server can serve in their place, or can fall behind."""
+    has_several = len(site.with_role(Role.APP)) > 1 or len(site.with_role(Role.WEB)) > 1
+    return bool(site.with_role(Role.DB)) and (has_several or bool(apps_with_uploads(site)))
 
 
 def gate_password(layout: Layout) -> str:
@@ -236,7 +237,11 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         configuration += reader_sections(layout, CA) + own_sections
     files = open_files(layout, server).value
     make_folders = make_socket_folders(layout.site) if is_app_server else ()
-    return common_resources(configuration, certificate_paths, tuple(lua_scripts(layout, server)), files, make_folders)
+    scripts = tuple(lua_scripts(layout, server))
+    yield from common_resources(configuration, certificate_paths, scripts, files, make_folders)
+    # On an app server it belongs to the apps, and rests with them on a standby.
+    if not is_app_server:
+        yield from record_watch.resources(layout, server)
 
 
 @cached_resources
@@ -281,6 +286,8 @@ def common_resources(
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     yield unit_probe("endpoints", NAME)
+    if not server.has(Role.APP):
+        yield from record_watch.probes(layout, server)
 
 
 def faults(layout: Layout, server: Server) -> Iterable[Fault]:

@@ -8,6 +8,7 @@ from colonnade.components.local_proxy import (
     USER,
     WORKER_COOKIE,
     gate_password,
+    record_watch,
     relay,
     worker_drains,
 )
@@ -27,6 +28,7 @@ __all__ = [
     "WORKER_COOKIE",
     "drainable_servers",
     "gate_password",
+    "record_watch",
     "relay",
     "relay_sections",
     "worker_drains",

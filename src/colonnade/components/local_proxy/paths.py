@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+NAME = "colonnade-endpoints.service"
 ROOT = "/etc/colonnade/endpoints"
 CONFIG = f"{ROOT}/haproxy.cfg"
 SOCKET = "/run/colonnade-endpoints/admin.sock"

@@ -62,7 +62,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         web_mark=web_mark,
         root=STATIC,
         access_log=access_log.ACCESS_LOG.path,
-        balancers=layout.with_role(Role.LB),
+        has_own_balancer=server.has(Role.LB),
         has_uploads=bool(apps_with_uploads(site)),
         longest=LONGEST_SILENCE + 60,
         files=files,

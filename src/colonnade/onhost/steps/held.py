@@ -20,7 +20,7 @@ def current_hold_mark(app: str) -> str:
 
 
 def web_mark(app: str) -> str:
-    """Returns the path of the file that tells nginx of a hold: another server may have a static file that it lacks."""
+    """Returns the path of the file that keeps nginx from serving the static files of an outdated release."""
     return hold_mark(app, "static", "files")
 
 

@@ -1,4 +1,4 @@
-"""Keeps an app from running on a server that is behind, while a current server can serve. docs/design/releases.md"""
+"""Keeps a server that is behind from serving an app, while a current server can. docs/design/releases.md"""
 
 from __future__ import annotations
 
@@ -34,13 +34,20 @@ class Verdict(NamedTuple):
     missed: str = ""
     holds: bool = False
 
+    @property
+    def has_old_files(self) -> bool:
+        return self.missed.startswith(RELEASE)
+
 
 def read_standing(app: str) -> Standing | None:
-    """Returns None if the app has no generation here."""
+    """Returns None if the app has no release here. A server that is only a web server has no settings."""
     release, settings = pointed(root_of(app), "current"), live_name(app)
-    if not (release and settings):
+    if not release:
         return None
-    lines, index = history(root_of(app)), index_of(app, settings)
+    lines = history(root_of(app))
+    if not settings:
+        return Standing(report_of(lines, RELEASE, release), Report(""), has_workers=False)
+    index = index_of(app, settings)
     digest = settings_digest(index["fingerprints"])
     return Standing(report_of(lines, RELEASE, release), report_of(lines, SETTINGS, digest), bool(index["workers"]))
 
@@ -55,7 +62,7 @@ def judge(here: Standing | None, others: Mapping[str, Standing], serving: Collec
     old_settings = behind({name: standing.settings for name, standing in standings.items()})
     missed = []
     if HERE in old_release:
-        missed.append(f"release {live_value(releases.values())}")
+        missed.append(f"{RELEASE} {live_value(releases.values())}")
     if HERE in old_settings:
         missed.append("new settings")
     current = others.keys() - {*old_release, *old_settings}
@@ -73,7 +80,7 @@ def follow_record(app: str, others: Mapping[str, Standing], serving: Collection[
         if not verdict.holds:
             _end_hold(app)
         elif is_held(app) or not is_attended(app):
-            _hold(app, verdict.missed)
+            _hold(app, verdict)
         if verdict.missed:
             effect = "does not run the app" if is_held(app) else "still runs the app"
             write_atomically(missed_note(app), f"has missed {verdict.missed}, and {effect}\n", durable=False)
@@ -82,13 +89,14 @@ def follow_record(app: str, others: Mapping[str, Standing], serving: Collection[
     return bool(verdict.missed)
 
 
-def _hold(app: str, missed: str) -> None:
+def _hold(app: str, verdict: Verdict) -> None:
     """Marks the app as held and stops its units. Workers that still run at the next call are killed."""
     was_held = is_held(app)
     if not was_held:
-        warn(f"{app} does not run here, because this server has missed {missed}: colonnade apply")
-        for mark in (web_mark(app), current_hold_mark(app)):
-            write_atomically(mark, b"", durable=False)
+        warn(f"{app} does not run here, because this server has missed {verdict.missed}: colonnade apply")
+        write_atomically(current_hold_mark(app), b"", durable=False)
+    if verdict.has_old_files:
+        write_atomically(web_mark(app), b"", durable=False)
     running = app_units.at_work(_current_units(app))
     app_units.ask_to_stop(running)
     workers = [unit for unit in running if is_worker(app, unit)]

@@ -38,6 +38,7 @@ class Settings(TypedDict):
     """The address of each other app server."""
     port: int
     admin_socket: str
+    """Of the local proxy. Empty on a server that is only a web server, which nobody asks."""
 
 
 class Watch:
@@ -49,6 +50,8 @@ class Watch:
 
     def publish(self) -> None:
         """Stores this server's release and settings of each app in the local proxy, where other servers read them."""
+        if not self.settings["admin_socket"]:
+            return
         standings = {}
         for app in self.settings["apps"]:
             # `follow` reports an app whose files cannot be read.

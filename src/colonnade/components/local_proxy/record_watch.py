@@ -1,4 +1,4 @@
-"""The program by which an app server learns that it is behind, and what `status` says of that."""
+"""The program by which an app server or a web server learns that it is behind, and what `status` says of that."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ from collections.abc import Iterable
 from functools import partial
 from typing import TYPE_CHECKING
 
-from colonnade.components.local_proxy.api import NAME as PROXY
-from colonnade.components.local_proxy.api import SOCKET, USER
+from colonnade.components.local_proxy.paths import NAME, SOCKET
+from colonnade.components.pgbouncer.api import ENDPOINTS_USER
 from colonnade.components.shared.programs import python_daemon
 from colonnade.components.shared.rendering import render
-from colonnade.model.layout import Layout
+from colonnade.model.layout import Layout, Listener
 from colonnade.model.probe import NO_FACTS, Output, Probe, ProbeFacts, Result, Status
 from colonnade.model.resources import File, Resource
-from colonnade.model.site import Server
+from colonnade.model.site import Role, Server
 from colonnade.onhost.steps.held import FOLDER, missed_note
 
 if TYPE_CHECKING:
@@ -24,25 +24,30 @@ UNIT = "/etc/systemd/system/colonnade-live-record-watch.service"
 NONE_MISSED = "none missed"
 
 
+def _others(layout: Layout, server: Server) -> list[Listener]:
+    """Returns the ports on which the other app servers say what they run."""
+    return [listener for listener in layout.listeners_of("endpoints", "readiness") if listener.server != server.name]
+
+
 def resources(layout: Layout, server: Server) -> Iterable[Resource]:
-    """Yields the daemon that notices missed changes of an app. A site with one app server needs none."""
-    listeners = layout.listeners_of("endpoints", "readiness")
-    if len(listeners) < 2:
+    """Yields the daemon that notices missed changes of an app. A site's only app server needs none."""
+    if not (others := _others(layout, server)):
         return
-    others = (listener.server for listener in listeners if listener.server != server.name)
     settings: Settings = {
         "apps": [app.name for app in layout.site.apps],
-        "others": {name: layout.site.by_name[name].address for name in others},
-        "port": listeners[0].port,
-        "admin_socket": SOCKET,
+        "others": {other.server: layout.site.by_name[other.server].address for other in others},
+        "port": others[0].port,
+        "admin_socket": SOCKET if server.has(Role.APP) else "",
     }
-    unit = render("app", UNIT, program=PROGRAM, proxy=PROXY, group=USER, folder=FOLDER.removeprefix("/run/"))
+    unit = render(
+        "local_proxy", UNIT, program=PROGRAM, proxy=NAME, group=ENDPOINTS_USER, folder=FOLDER.removeprefix("/run/")
+    )
     yield from python_daemon(PROGRAM, "app.watch_record", settings, File(UNIT, unit))
 
 
-def probes(layout: Layout) -> Iterable[Probe]:
+def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     """Yields a probe for each app that reports changes which this server has missed."""
-    for app in layout.site.apps if len(layout.listeners_of("endpoints", "readiness")) > 1 else ():
+    for app in layout.site.apps if _others(layout, server) else ():
         command = f"cat {missed_note(app.name)} 2>/dev/null || echo {NONE_MISSED}"
         yield Probe("app", f"changes of {app.spec_name}", command, partial(read_missed, app.name))
 
