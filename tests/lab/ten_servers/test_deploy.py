@@ -5,13 +5,17 @@ from __future__ import annotations
 import pytest
 
 from colonnade.components.base.api import drain_script, undrain_script
+from colonnade.components.nginx.access_log import ACCESS_LOG
 from colonnade.model.drain import Drain
 from colonnade.model.site import Role
+from tests.lab.curl import asked
 from tests.lab.machines import on
-from tests.lab.releases import CRASH, require_rolled_back
+from tests.lab.releases import CRASH, require_rolled_back, rewritten
 from tests.lab.sites import LabSite
+from tests.lab.waiting import until
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
+UNANSWERED = f"""grep '"status":444' {ACCESS_LOG.path} || true"""
 
 
 def test_a_release_that_crashes_goes_back_and_nobody_notices(guestbook: LabSite) -> None:
@@ -36,3 +40,23 @@ def test_a_drain_holds_when_the_lease_of_the_drain_before_is_just_ending(guestbo
     ending = "timeout 20 sh -c 'until test -e /run/undraining; do sleep .1; done'"
     on(guestbook, server, f"{ending} || exit 1\n{drain_script(drain, lease)}")
     on(guestbook, server, f"sleep 3; {drain.is_drained} && {undrain_script(drain)}")
+
+
+def test_a_web_server_that_has_missed_a_release_serves_none_of_its_static_files(guestbook):
+    def answers():
+        return {asked(guestbook, guestbook.session.site.domain, "/static/style.css")[2] for _ in range(12)}
+
+    def reasons():
+        return str(guestbook.status()["reasons"])
+
+    with rewritten(guestbook.spec.parent / "guestbook/static/style.css", "p {}"):
+        guestbook.lab("stop", "web2")
+        try:
+            guestbook.run("deploy", "-e", "lab", "--reachable")
+        finally:
+            guestbook.lab("start", "web2")
+        until(lambda: "has missed release" in reasons(), "status does not say what web2 has missed", 90)
+        until(lambda: answers() == {"p {}"} and on(guestbook, "web2", UNANSWERED), "web2 gets no request", 60)
+        assert answers() == {"p {}"}
+        guestbook.run("apply", "-e", "lab", "--yes")
+        guestbook.await_verdict()
