@@ -14,6 +14,12 @@ from tempfile import TemporaryFile
 from time import perf_counter
 
 COLONNADE = Path(sys.executable).with_name("colonnade")
+LARGE_DISKS = (
+    sys.executable,
+    "-c",
+    "from colonnade.cli.main import main; from colonnade.lab import disk; disk.SIZE = 24 << 30; main()",
+)
+"""The command, for a `lab up` whose machines have room for a large database with its copies and its WAL."""
 # Some computers are set up not to keep Python's bytecode; a user's own keeps it.
 ENVIRONMENT = {key: value for key, value in os.environ.items() if key != "PYTHONDONTWRITEBYTECODE"}
 # Linux counts a parent's memory as its child's, so a small process starts the command, and reports what it used.

@@ -33,17 +33,18 @@ def pauses(spec: Path) -> Iterable[Row]:
 
 
 def measure(pair: Pair, megabytes: int) -> Iterable[Row]:
-    empty = _pause(pair, PRODUCTION, STANDBY)
+    empty = pause(pair, PRODUCTION, STANDBY)
     yield at_most(f"{NAME}, three servers to one", empty, 30, "s", 1)
     pair.run(PRODUCTION, "stand-by", "--yes")
-    yield at_most("  one server to three", _pause(pair, STANDBY, PRODUCTION), 30, "s", 1)
+    yield at_most("  one server to three", pause(pair, STANDBY, PRODUCTION), 30, "s", 1)
     pair.run(STANDBY, "stand-by", "--yes")
     pair.sql(PRODUCTION, FILL.format(rows=megabytes * 1000))
-    full = _pause(pair, PRODUCTION, STANDBY)
+    full = pause(pair, PRODUCTION, STANDBY)
     yield at_most(f"  with {megabytes / 1000:g} GB to empty", full / empty, 1.2, "", remark=f"{full:.1f} s")
 
 
-def _pause(pair: Pair, old: str, new: str) -> float:
+def pause(pair: Pair, old: str, new: str) -> float:
+    """Lets the new site take over, and returns the longest time in which a visitor could not write."""
     with pair.visitor(old).writing() as visitor:
         pair.run(new, "take-over", "--yes")
         visitor.await_writes()

@@ -5,12 +5,11 @@ from __future__ import annotations
 import json
 import shlex
 import subprocess
-import sys
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from bench.command import COLONNADE, Run, run
+from bench.command import COLONNADE, LARGE_DISKS, Run, run
 from bench.commands import inputs
 
 HEAD = """name = "{name}"
@@ -49,8 +48,6 @@ STANDBY = """name = "{name}-b"
 partner = "production"
 servers = {{ inherit = false, all.b = {{ address = "198.51.100.7", memory = "8G" }} }}
 """
-# The large database, its copies and its WAL do not fit on a lab machine's usual disk.
-LAB_UP = "from colonnade.cli.main import main; from colonnade.lab import disk; disk.SIZE = 24 << 30; main()"
 
 
 class Failed(Exception):
@@ -139,7 +136,7 @@ class Site:
     def _set_up(self) -> None:
         for name in ("S3_ID", "S3_KEY") if self.kind == "pair" else ():
             self.do(f"secrets set {name} -e lab", "test")
-        if (done := run(*self._environment, sys.executable, "-c", LAB_UP, "lab", "up", folder=self.folder)).code:
+        if (done := run(*self._environment, *LARGE_DISKS, "lab", "up", folder=self.folder)).code:
             raise Failed(f"lab up: {done.errors[-600:]}")
 
     def stop(self) -> None:
