@@ -17,6 +17,7 @@ from colonnade.lab.spec import Machine
 CONTROLLER = Path("/sys/fs/cgroup/cpu")
 DEFAULT_WEIGHT = 100
 DEFAULT_SHARES = 1024
+OWN_SHARES = 100 * DEFAULT_SHARES
 # The kernel keeps a process with a real-time priority out of a new group.
 REAL_TIME_UNIT = "keepalived.service"
 
@@ -36,6 +37,22 @@ def unit_weights(lab: LabSpec, machines: Iterable[Machine]) -> Iterator[None]:
     finally:
         for group in groups.values():
             _remove_group(group)
+
+
+@contextmanager
+def preferred() -> Iterator[None]:
+    """Lets this process go before all machines, in a group of its own. A niceness counts only within one session."""
+    if not can_set_weights():
+        yield
+        return
+    group = CONTROLLER / f"weights-{os.getpid()}"
+    try:
+        group.mkdir()
+        (group / "cpu.shares").write_text(str(OWN_SHARES))
+        (group / "cgroup.procs").write_text(str(os.getpid()))
+        yield
+    finally:
+        _remove_group(group)
 
 
 def _apply_weights(lab: LabSpec, machine: Machine, machine_group: Path) -> None:

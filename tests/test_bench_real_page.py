@@ -11,7 +11,7 @@ from contextlib import closing, suppress
 import pytest
 from bench.real_page.arrivals import send_at
 from bench.real_page.crowd import REFUSED, Crowd, Request
-from bench.real_page.figures import AIMS, Comparison, Side, Turn, Usage, comparison_rows
+from bench.real_page.figures import AIMS, Comparison, Turn, Usage, comparison_rows
 from bench.real_page.overload import Overload, overload_rows
 from bench.real_page.project import add_page_cache, set_memory, write_project
 from bench.real_page.visitors import Entrance, require_page
@@ -58,22 +58,20 @@ def test_the_wait_behind_a_slow_answer_counts_as_latency():
     assert max(times) >= 0.059
 
 
-def side(workers: int, etcd_each_second: int, latency: float) -> Side:
-    """Returns a side that answers 100 requests in 10 s."""
-    unloaded = Usage(5, Counter(etcd=5 * etcd_each_second))
-    turn = Turn([latency] * 100, Usage(10, Counter(workers=workers, etcd=10 * etcd_each_second)), unloaded)
-    return Side([[turn, turn]], unloaded)
+def turn(workers: int, patroni_each_second: int, latency: float, seconds: float = 10) -> Turn:
+    """Returns a turn with 100 requests, into which a timer has fallen."""
+    used = Counter(workers=workers, patroni=round(seconds * patroni_each_second), others=900_000)
+    return Turn([latency] * 100, Usage(seconds, used), Usage(5, Counter(patroni=5 * patroni_each_second)))
 
 
-def test_the_work_at_rest_is_reported_apart_from_the_work_for_a_request():
-    result = Comparison(
-        3, [100], side(2_300_000, 150_000, 0.2), side(2_000_000, 0, 0.1), side(0, 0, 0.14).rounds[0][:1]
-    )
-    rows = {row.target.strip(): (row.measured, row.ok) for row in comparison_rows(result)}
-    assert rows["processor time for each request"] == ("1.15 times, rounds 1.15 to 1.15, median 1.15", True)
-    assert rows["at rest, % of one core on each server"] == ("5.0 against 0.0", None)
-    assert rows["p99 at 70% of that rate"] == ("2.00 times, rounds 2.00 to 2.00, median 2.00", None)
-    assert rows["p99 at 70% of each side's own rate"] == ("1.40 times, rounds 1.40 to 1.40, median 1.40", True)
+def test_a_ratio_leaves_out_the_work_at_rest_and_names_its_error():
+    rival = turn(2_000_000, 0, 0.1)
+    rounds = [(turn(workers, 150_000, 0.14, 12.5), rival) for workers in (2_200_000, 2_400_000)]
+    result = Comparison(3, rounds, rounds, rounds, rounds)
+    rows = {row.target.strip(): (row.measured, row.ok) for row in comparison_rows("Django", result)}
+    assert rows["processor time for each request"] == ("1.15 times, ± 0.10", False)
+    assert rows["the highest rate"] == ("0.80 times, ± 0.00, of 10", False)
+    assert rows["p99 at 60% of the rival's rate"] == ("1.40 times, ± 0.00", True)
 
 
 def test_an_overload_counts_only_pages_in_time_and_ends_with_its_last_slow_request():

@@ -34,15 +34,37 @@ async def send_at(senders: Sequence[Sender], moments: Sequence[float]) -> list[f
     return await asyncio.gather(*map(arrive, moments))
 
 
+async def send_each(senders: Sequence[Sender]) -> list[float]:
+    """Lets each sender make one request, in random order. Two run at a time, so no request waits in a queue."""
+    waiting, times = Random().sample(senders, len(senders)), list[float]()
+
+    async def send_in_turn() -> None:
+        while waiting:
+            times.append(await _timed(waiting.pop()))
+
+    await asyncio.gather(send_in_turn(), send_in_turn())
+    return times
+
+
+async def send_without_pause(senders: Sequence[Sender], seconds: float) -> list[float]:
+    """Lets each sender repeat its request for so many seconds. Returns the seconds of each request."""
+    end, times = monotonic() + seconds, list[float]()
+
+    async def repeat(send: Sender) -> None:
+        while monotonic() < end:
+            times.append(await _timed(send))
+
+    await asyncio.gather(*map(repeat, senders))
+    return times
+
+
 async def highest_rate(senders: Sequence[Sender], seconds: float) -> float:
     """Returns the answers a second while no sender pauses."""
     began = monotonic()
+    return len(await send_without_pause(senders, seconds)) / (monotonic() - began)
 
-    async def count_answers(send: Sender) -> int:
-        answers = 0
-        while monotonic() < began + seconds:
-            await send()
-            answers += 1
-        return answers
 
-    return sum(await asyncio.gather(*map(count_answers, senders))) / (monotonic() - began)
+async def _timed(send: Sender) -> float:
+    began = monotonic()
+    await send()
+    return monotonic() - began

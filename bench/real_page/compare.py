@@ -7,7 +7,6 @@ import os
 import resource
 import tempfile
 from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
@@ -16,27 +15,36 @@ import aiohttp
 from bench.command import colonnade
 from bench.lab_site import await_serving, primary_of
 from bench.real_page import turns
-from bench.real_page.figures import AIMS, RIVALS, SHARES, cache_rows, comparison_rows
-from bench.real_page.overload import failures_during, overload, overload_rows, rival_row
-from bench.real_page.project import add_page_cache, require_command, set_memory, write_project
-from bench.real_page.rival import start_rival, with_rival
+from bench.real_page.figures import AIMS, SHARE, Comparison, cache_rows, comparison_rows
+from bench.real_page.overload import failures_during, overload, overload_rows
+from bench.real_page.project import (
+    NODE,
+    add_other_apps,
+    add_page_cache,
+    choose_app,
+    require_command,
+    set_memory,
+    write_project,
+)
+from bench.real_page.rival import ASGI, replace_workers, start_rival, with_rival
 from bench.real_page.visitors import Entrance
 from bench.row import Row, at_most, skipped
-from bench.unit_weights import can_set_weights, unit_weights
+from bench.unit_weights import can_set_weights, preferred, unit_weights
 from colonnade.cli.common.session import Session, open_session
 from colonnade.cli.lab import spec_of
 from colonnade.errors import UserError
 from colonnade.lab import nspawn
 
 TARGET = "a real page"
-VISITORS_NICENESS = -15
+OTHER_APPS = {"Starlette": ('asgi = "asgi_app:app"', ASGI), "Express": (f'command = "{NODE}"', NODE)}
+"""The line of the spec, and the rival's command."""
 NOTES = "runuser -u postgres -- psql -At -d web -c 'SELECT text FROM tracker_note'"
 
 
 def compared(
     spec: Path, sizes: Iterable[int] = tuple(AIMS), memory: str | None = None, *, has_rival: bool = True
 ) -> Iterable[Row]:
-    """`sizes` are numbers of servers. Without the rival, only the site's overloads and its restart are measured."""
+    """`sizes` are numbers of servers. Without the rival, the site's overloads and its restart are measured."""
     if os.geteuid() != 0:
         yield skipped(TARGET, "the lab needs root")
         return
@@ -46,6 +54,8 @@ def compared(
             if memory:
                 set_memory(own_spec, memory)
             try:
+                if has_rival:
+                    add_other_apps(own_spec.parent)
                 session = start_site(own_spec)
                 yield Row(f"servers of {memory or '768M'}", "with weights" if can_set_weights() else "without weights")
                 yield from measure(session) if has_rival else measure_overloads(session)
@@ -68,25 +78,35 @@ def start_site(spec: Path) -> Session:
 
 def measure(session: Session) -> Iterator[Row]:
     """Raises UserError for a wrong page or a lost write."""
-    rivals = start_rival(session)
-    spec = with_rival(session)
+    rivals, path = start_rival(session), session.loaded.path
     site = _site(session)
     rival = turns.Setup(Entrance(session.site.domain, rivals[0].address, session.vault.ca_cert), rivals)
-    with unit_weights(spec, spec.all):
-        result, notes = asyncio.run(turns.compare(site, rival))
-    for database, acknowledged in zip((spec.named(primary_of(session)), rivals[-1]), notes, strict=True):
-        if lost := acknowledged - set(nspawn.run_script(spec, database, NOTES).split()):
-            raise UserError(database.name, f"its database lacks {len(lost)} of {len(acknowledged)} acknowledged notes")
-    yield from comparison_rows(result)
+    yield from comparison_rows("Django", result := _compare(session, site, rival))
+    ours, theirs = (usage.percent / result.servers for usage in asyncio.run(turns.usage_at_rest(site, rival)))
+    yield Row("  at rest, % of one core on each server", f"{ours:.1f} against {theirs:.1f}")
     # A hit ends in the load balancer, so further servers change nothing.
     if result.servers == 1:
-        add_page_cache(session.loaded.path)
-        require_command("apply", "-f", str(session.loaded.path), "-e", "lab", "--yes")
-        yield from cache_rows(*asyncio.run(turns.compare_cache(site, SHARES[0] * result.capacity)))
-    yield from measure_overloads(session)
-    # The rival's turn comes last of all, because its workers may stay busy for minutes.
-    with unit_weights(spec, rivals), _preferred():
-        yield rival_row(asyncio.run(overload(rival)), RIVALS[result.servers])
+        before = path.read_text()
+        add_page_cache(path)
+        require_command("apply", "-f", str(path), "-e", "lab", "--yes")
+        yield from cache_rows(*asyncio.run(turns.compare_cache(site, SHARE * result.capacity)))
+        path.write_text(before)
+    for app, (line, command) in OTHER_APPS.items():
+        choose_app(path, line)
+        require_command("deploy", "-f", str(path), "-e", "lab", "--apply", "--yes")
+        replace_workers(session, rivals, command)
+        yield from comparison_rows(app, _compare(session, site, rival))
+
+
+def _compare(session: Session, site: turns.Setup, rival: turns.Setup) -> Comparison:
+    """Compares the app that both sides run now. Raises UserError if a side has lost a note."""
+    spec = with_rival(session)
+    with unit_weights(spec, spec.all), preferred():
+        result, notes = asyncio.run(turns.compare(site, rival))
+    for database, acknowledged in zip((spec.named(primary_of(session)), rival.machines[-1]), notes, strict=True):
+        if lost := acknowledged - set(nspawn.run_script(spec, database, NOTES).split()):
+            raise UserError(database.name, f"its database lacks {len(lost)} of {len(acknowledged)} acknowledged notes")
+    return result
 
 
 def measure_overloads(session: Session) -> Iterator[Row]:
@@ -95,7 +115,7 @@ def measure_overloads(session: Session) -> Iterator[Row]:
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     site = _site(session)
     primary = primary_of(session)
-    with unit_weights(spec_of(session), site.machines), _preferred():
+    with unit_weights(spec_of(session), site.machines), preferred():
         for has_handshakes in (False, True):
             result = asyncio.run(overload(site, has_handshakes=has_handshakes))
             yield from overload_rows(result, has_handshakes=has_handshakes)
@@ -104,17 +124,6 @@ def measure_overloads(session: Session) -> Iterator[Row]:
     restart = partial(require_command, "restart", "-f", str(session.loaded.path), "-e", "lab")
     failed, sent = asyncio.run(failures_during(site, restart))
     yield at_most(f"  a restart under {turns.VISITORS} busy visitors", failed, 0, "failed", 0, f"of {sent}")
-
-
-@contextmanager
-def _preferred() -> Iterator[None]:
-    """Lets the visitors go first. If they wait for the processor, they give up whatever the site does."""
-    niceness = os.getpriority(os.PRIO_PROCESS, 0)
-    os.setpriority(os.PRIO_PROCESS, 0, VISITORS_NICENESS)
-    try:
-        yield
-    finally:
-        os.setpriority(os.PRIO_PROCESS, 0, niceness)
 
 
 def _site(session: Session) -> turns.Setup:

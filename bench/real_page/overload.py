@@ -13,13 +13,12 @@ import aiohttp
 
 from bench.real_page.arrivals import Sender, highest_rate, random_moments
 from bench.real_page.crowd import Answer, Crowd, Request
-from bench.real_page.figures import SHARES
 from bench.real_page.turns import BUSY_VISITORS_PER_SERVER, VISITORS, Setup
 from bench.real_page.visitors import ServerError, Visitor, visitors_at
 from bench.row import Row, at_least, at_most
 
-TIMES = 3
-LEAST_SHARE = 0.8
+TIMES, USUAL_SHARE = 3, 0.35
+LEAST_SHARE = 0.9
 LEAST_SHARE_WITH_HANDSHAKES = 0.5
 MOST_UNANSWERED_PERCENT = 5
 # All in seconds.
@@ -65,7 +64,7 @@ async def overload(setup: Setup, *, has_handshakes: bool = False) -> Overload:
         readers = [visitor.read for visitor in visitors]
         capacity = await highest_rate(readers[: BUSY_VISITORS_PER_SERVER * len(setup.machines)], CAPACITY)
     moments = random_moments(TIMES * capacity, OVERLOAD, 0)
-    moments += [OVERLOAD + moment for moment in random_moments(SHARES[0] * capacity, AFTERWARDS, 1)]
+    moments += [OVERLOAD + moment for moment in random_moments(USUAL_SHARE * capacity, AFTERWARDS, 1)]
     with closing(Crowd(setup.entrance, PATIENCE, keeps_connections=not has_handshakes)) as crowd:
         if not has_handshakes:
             absent_file = Request(visitors[0].request_text("/static/absent"))
@@ -89,11 +88,6 @@ def overload_rows(result: Overload, *, has_handshakes: bool = False) -> Iterator
     yield at_most("    neither a page nor 503", result.unanswered_percent, MOST_UNANSWERED_PERCENT, "%", 1)
     yield at_most("    back to normal after", result.recovery, LONGEST_RECOVERY, "s", 1)
     yield Row("    the generator's longest delay", f"{result.lateness:.1f} s")
-
-
-def rival_row(result: Overload, name: str) -> Row:
-    measured = f"{result.share:.2f} of {result.capacity:.0f} a second, normal after {result.recovery:.1f} s"
-    return Row(f"  the same overload, {name}", measured)
 
 
 async def failures_during(setup: Setup, command: Callable[[], None]) -> tuple[int, int]:

@@ -4,12 +4,17 @@ from __future__ import annotations
 
 import re
 import shutil
+import subprocess
 from pathlib import Path
 
 from bench.command import colonnade
 from colonnade.errors import UserError
 
 APP = Path(__file__).with_name("app")
+OTHER_APPS = Path(__file__).with_name("other_apps")
+ASGI_PACKAGES = "starlette==0.50.0\npsycopg-pool==3.2.6\n"
+NODE_PACKAGES = ("express@5.1.0", "ioredis@5.8.2", "pg@8.16.3")
+NODE = "env NODE_PATH=packages ./node node_app.js"
 # `init` names the site and its domain after the project's folder.
 NAME = "real-page"
 # In the network of the servers. `init` leaves this address to the user.
@@ -26,6 +31,24 @@ def write_project(folder: Path, servers: int) -> Path:
     text = spec.read_text().replace("[apps.web]\n", '[apps.web]\nhealth = "/healthz"\n')
     spec.write_text(f'vip = "{VIP}"\n{text}' if servers > 1 else text)
     return spec
+
+
+def add_other_apps(project: Path) -> None:
+    """Adds the same page in Starlette and in Express. The release gets this computer's Node.js."""
+    shutil.copytree(OTHER_APPS, project, dirs_exist_ok=True, ignore=shutil.ignore_patterns("__pycache__"))
+    with (project / "requirements.txt").open("a") as requirements:
+        requirements.write(ASGI_PACKAGES)
+    if not (node := shutil.which("node")):
+        raise UserError("node", "is not installed", "apt-get install nodejs npm")
+    shutil.copy(node, project / "node")
+    subprocess.run(["npm", "install", "--silent", "--no-save", "--prefix", project, *NODE_PACKAGES], check=True)
+    # A release leaves node_modules out.
+    (project / "node_modules").rename(project / "packages")
+
+
+def choose_app(spec: Path, line: str) -> None:
+    """Replaces the line of the spec that names the app's program."""
+    spec.write_text(re.sub(r"(?m)^(wsgi|asgi|command) = .*", line, spec.read_text()))
 
 
 def set_memory(spec: Path, memory: str) -> None:

@@ -45,7 +45,7 @@ https://:443 {{
 ENVIRONMENT = """PYTHONPATH=/srv/release/app:/srv/release/site
 DJANGO_SETTINGS_MODULE=tracker.settings
 SECRET_KEY=rival
-DATABASE_URL=postgresql://web:web@{postgres}:5432/web
+DATABASE_URL=postgresql://web:web@{postgres}/web
 REDIS_URL=redis://:web@{valkey}:6379/0
 PGHOST=/run/postgresql
 PGSSLMODE=disable
@@ -63,12 +63,15 @@ runuser -u postgres -- psql -q -c "CREATE ROLE web LOGIN PASSWORD 'web'" -c 'CRE
 run --unit=valkey valkey-server --bind $address --requirepass web --dir /run/bench
 run --wait --pipe python3 -m tracker.prepare </dev/null
 """
-START_WORKERS = """for port in $ports; do
-    run --unit=workers@$port python3 -m granian --interface wsgi --host $address --port $port --workers 1 \\
-        --no-access-log --http 1 --blocking-threads $threads tracker.wsgi:application
+START_WORKERS = """systemctl stop 'workers@*'
+for port in $ports; do
+    run --unit=workers@$port --working-directory=/srv/release/app -E HOST=$address -E PORT=$port {command}
 done
 for port in $ports; do await_port $port; done
 """
+GRANIAN = "python3 -m granian --host $address --port $port --workers 1 --no-access-log --http 1"
+WSGI = f"{GRANIAN} --interface wsgi --blocking-threads $threads tracker.wsgi:application"
+ASGI = f"{GRANIAN} --interface asgi asgi_app:app"
 START_CADDY = """run --unit=caddy /opt/bench/usr/bin/caddy run --adapter caddyfile --config /run/bench/Caddyfile
 await_port 443
 """
@@ -98,19 +101,36 @@ def start_rival(session: Session) -> tuple[Machine, ...]:
     return machines
 
 
+def replace_workers(session: Session, machines: tuple[Machine, ...], command: str) -> None:
+    """Lets the rival's workers run another program of the release."""
+    for machine in machines:
+        script = "\n".join((*_preamble(session, machine), START_WORKERS.format(command=command)))
+        nspawn.run_script(with_rival(session), machine, script)
+
+
+def _ports(session: Session) -> list[str]:
+    return [str(FIRST_PORT + number) for number in range(session.site.apps[0].workers)]
+
+
+def _preamble(session: Session, machine: Machine) -> list[str]:
+    layout = session.layout()
+    return [
+        PREAMBLE,
+        f"address={machine.address} ports='{' '.join(_ports(session))}'",
+        f"connections={database_connections(layout)} threads={concurrency(layout, layout.site.apps[0])}",
+    ]
+
+
 def _script(session: Session, machine: Machine, machines: tuple[Machine, ...]) -> str:
     """Returns the script that sets up one of the rival's machines."""
-    ports = [str(FIRST_PORT + number) for number in range(session.site.apps[0].workers)]
-    lines = [PREAMBLE, f"address={machine.address} ports='{' '.join(ports)}'"]
-    layout = session.layout()
-    lines.append(f"connections={database_connections(layout)} threads={concurrency(layout, layout.site.apps[0])}")
+    lines, layout, ports = _preamble(session, machine), session.layout(), _ports(session)
     database = machines[-1]
     # Without a host in the URL, the driver uses the socket in PGHOST.
     environment = ENVIRONMENT.format(postgres="" if machine == database else database.address, valkey=database.address)
     lines += nspawn.write_files({"/run/bench/app.env": environment})
     if machine == database:
         lines.append(START_DATABASE)
-    lines.append(START_WORKERS)
+    lines.append(START_WORKERS.format(command=WSGI))
     if machine == machines[0]:
         leaf = issue(session.vault, layout.certificate("haproxy", session.site.with_role(Role.LB)[0]))
         workers = " ".join(f"{app_server.address}:{port}" for app_server in machines for port in ports)

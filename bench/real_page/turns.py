@@ -1,25 +1,27 @@
-"""Loads a site and its rival in short turns, since the speed of a computer drifts."""
+"""Loads a site and its rival in many short turns in random order, since a computer's speed changes within seconds."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Sequence
+import random
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 from time import monotonic
 
 from bench.processor_time import used_by_units
-from bench.real_page.arrivals import Sender, highest_rate, random_moments, send_at
-from bench.real_page.figures import SHARES, Comparison, Side, Turn, Usage
-from bench.real_page.visitors import Entrance, Visitor, visitors_at
+from bench.real_page.arrivals import random_moments, send_at, send_each, send_without_pause
+from bench.real_page.figures import SHARE, Comparison, Round, Turn, Usage, rate
+from bench.real_page.visitors import REQUESTS_PER_WRITE, Entrance, Visitor, visitors_at
 from colonnade.errors import UserError
 from colonnade.lab.spec import Machine
 
 VISITORS = 40
 # So many visitors without a pause keep every worker busy.
 BUSY_VISITORS_PER_SERVER = 6
-ROUNDS, SECONDS = 10, 3
-CAPACITY_SECONDS = 2
+MIXED_ROUNDS, WRITE_ROUNDS = 100, 50
+BUSY_ROUNDS, BUSY_SECONDS = 20, 1
+ARRIVAL_ROUNDS, SECONDS = 10, 3
 CACHE_ROUNDS = 3
 REST_SECONDS = 30
 # A second. At the rate of the uncached page, hits would vanish beside the work at rest.
@@ -36,50 +38,63 @@ class Setup:
 
 async def compare(site: Setup, rival: Setup) -> tuple[Comparison, list[set[str]]]:
     """Returns the figures, and the notes that the site and the rival have acknowledged."""
-    setups, servers = (site, rival), len(site.machines)
+    servers = len(site.machines)
+
+    def send_mixed(visitors: Sequence[Visitor], _: int) -> Awaitable[list[float]]:
+        writer, *readers = random.sample(visitors, REQUESTS_PER_WRITE)
+        return send_each([writer.write, *(reader.read for reader in readers)])
+
+    def send_writes(visitors: Sequence[Visitor], _: int) -> Awaitable[list[float]]:
+        return send_each([visitor.write for visitor in random.sample(visitors, REQUESTS_PER_WRITE)])
+
+    def keep_busy(visitors: Sequence[Visitor], _: int) -> Awaitable[list[float]]:
+        busy = visitors[: BUSY_VISITORS_PER_SERVER * servers]
+        return send_without_pause([visitor.use_app for visitor in busy], BUSY_SECONDS)
+
     async with visitors_at(site.entrance, VISITORS) as ours, visitors_at(rival.entrance, VISITORS) as theirs:
         for visitor in (*ours, *theirs):
             await visitor.log_in()
-        senders = [[visitor.use_app for visitor in visitors] for visitors in (ours, theirs)]
-        busy = [of_side[: BUSY_VISITORS_PER_SERVER * servers] for of_side in senders]
-        for of_side in busy:
-            # The warm-up.
-            await highest_rate(of_side, SECONDS)
-        capacities, rounds = list[float](), list[list[list[Turn]]]()
-        equally_busy = []
-        for number in range(ROUNDS):
-            # In each round: when the computer slows down, an earlier rate would overload both sides.
-            capacities.append(await highest_rate(busy[1], CAPACITY_SECONDS))
-            rounds.append([await _pair_of_turns(setups, senders, share * capacities[-1], number) for share in SHARES])
-            own_rate = SHARES[-1] * await highest_rate(busy[0], CAPACITY_SECONDS)
-            moments = random_moments(own_rate, SECONDS, number)
-            times, (usage,) = await _metered([site], send_at(senders[0], moments), SECONDS)
-            equally_busy.append(Turn(times, usage, rounds[-1][-1][0].unloaded))
-    _, at_rest = await _metered(setups, send_at([], []), REST_SECONDS)
-    our_side, their_side = (
-        Side([[pair[side] for pair in pairs] for pairs in rounds], at_rest[side]) for side in (0, 1)
-    )
+        take_turns = partial(_take_turns, (site, rival), (ours, theirs))
+        # The warm-up.
+        await take_turns(keep_busy, 3)
+        mixed, writes = await take_turns(send_mixed, MIXED_ROUNDS), await take_turns(send_writes, WRITE_ROUNDS)
+        busy = await take_turns(keep_busy, BUSY_ROUNDS)
+        usual_rate = SHARE * rate([turn for _, turn in busy])
+
+        def send_arrivals(visitors: Sequence[Visitor], number: int) -> Awaitable[list[float]]:
+            return send_at([visitor.use_app for visitor in visitors], random_moments(usual_rate, SECONDS, number))
+
+        arrivals = await take_turns(send_arrivals, ARRIVAL_ROUNDS)
     notes = [{note for visitor in visitors for note in visitor.notes} for visitors in (ours, theirs)]
-    return Comparison(servers, capacities, our_side, their_side, equally_busy), notes
+    return Comparison(servers, mixed, writes, busy, arrivals), notes
 
 
-async def _pair_of_turns(
-    setups: Sequence[Setup], senders: Sequence[Sequence[Sender]], rate: float, number: int
-) -> list[Turn]:
-    """Returns a turn of each side, with the same arrivals. The sides begin a round alternately.
+async def _take_turns(
+    setups: Sequence[Setup],
+    visitors: Sequence[Sequence[Visitor]],
+    send: Callable[[Sequence[Visitor], int], Awaitable[list[float]]],
+    count: int,
+) -> list[Round]:
+    """Returns so many rounds. `send` gets a side's visitors and the round's number.
 
     A side's work without requests is read during the other side's turn, because a busy computer does it at another
     cost than an idle computer.
     """
-    moments = random_moments(rate, SECONDS, number)
-    order = (1, 0) if number % 2 else (0, 1)
-    times, usages = {}, {}
-    for side in order:
-        times[side], usages[side] = await _metered(setups, send_at(senders[side], moments), SECONDS)
-    return [Turn(times[side], loaded=usages[side][side], unloaded=usages[1 - side][side]) for side in (0, 1)]
+    rounds = []
+    for number in range(count):
+        times, usages = {}, {}
+        for side in random.sample((0, 1), 2):
+            times[side], usages[side] = await _metered(setups, send(visitors[side], number), 0)
+        ours, theirs = (Turn(times[side], usages[side][side], usages[1 - side][side]) for side in (0, 1))
+        rounds.append((ours, theirs))
+    return rounds
 
 
-async def compare_cache(site: Setup, rate: float) -> tuple[list[Turn], list[Turn]]:
+async def usage_at_rest(*setups: Setup) -> list[Usage]:
+    return (await _metered(setups, send_at([], []), REST_SECONDS))[1]
+
+
+async def compare_cache(site: Setup, uncached_rate: float) -> tuple[list[Turn], list[Turn]]:
     """Returns turns of hits, and turns of the same page from the workers at this rate."""
     hits, misses = list[Turn](), list[Turn]()
     async with visitors_at(site.entrance, VISITORS) as visitors:
@@ -90,7 +105,7 @@ async def compare_cache(site: Setup, rate: float) -> tuple[list[Turn], list[Turn
             _, (unloaded,) = await _metered([site], send_at([], []), SECONDS)
             for turns, from_cache in ((hits, True), (misses, False)):
                 senders = [partial(_read_public_page, visitor, from_cache=from_cache) for visitor in visitors]
-                moments = random_moments(HIT_RATE if from_cache else rate, SECONDS, number)
+                moments = random_moments(HIT_RATE if from_cache else uncached_rate, SECONDS, number)
                 times, (loaded,) = await _metered([site], send_at(senders, moments), SECONDS)
                 turns.append(Turn(times, loaded, unloaded))
     return hits, misses

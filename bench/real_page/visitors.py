@@ -50,12 +50,12 @@ class Visitor:
     async def log_in(self) -> None:
         await self._request("/login")
         await self._request("/login", {"username": self._name, "password": self._name})
-        await self._write()
+        await self.write()
 
     async def use_app(self) -> None:
         """Makes the next request of a user who is logged in."""
         self._requests += 1
-        await (self.read() if self._requests % REQUESTS_PER_WRITE else self._write())
+        await (self.read() if self._requests % REQUESTS_PER_WRITE else self.write())
 
     async def read_public_page(self, *, with_cookie: bool) -> bool:
         """Returns whether the page came from the cache, which a request with a cookie passes by."""
@@ -64,7 +64,7 @@ class Visitor:
         require_page(await response.text(), int(response.headers["X-Queries"]), PUBLIC_USER)
         return "Age" in response.headers
 
-    async def _write(self) -> None:
+    async def write(self) -> None:
         note = uuid4().hex
         await self._request("/notes", {"text": note})
         self.notes.append(note)
