@@ -1,8 +1,8 @@
 """A cluster without a primary, whose servers crash, return to snapshots and boot in each step of an election.
 
-Patroni's rules are those of `is_healthiest_node` in Patroni 4.0, for quorum mode. The verdicts of `before-promotion`
-and the launcher's rule for /failsafe are the real ones. One term is enough: a snapshot of an earlier term is only
-further behind.
+Patroni's rules are those of `is_healthiest_node` in Patroni 4.0, for quorum mode. The verdicts of `before-promotion`,
+the launcher's rules for /failsafe and `heal`'s completion of /sync are the real ones. One term is enough: a snapshot of
+an earlier term is only further behind.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from itertools import combinations_with_replacement
 from typing import NamedTuple
 
-from colonnade.onhost.programs.patroni import election, launcher
+from colonnade.onhost.programs.patroni import election, heal, launcher
 from colonnade.onhost.programs.patroni.election import Election, Member
 
 COMMITS = 2
@@ -71,6 +71,28 @@ def outages(members: int, confirmations: int, resets: tuple[bool, ...] = ()) -> 
                 yield Cluster(servers, len(confirmed) - confirmations, confirmed[confirmations - 1], resets)
 
 
+def lone_outages(members: int, resets: tuple[bool, ...] = ()) -> Iterator[Cluster]:
+    """Yields each cluster whose replicas have failed before its primary, so that /sync names none of them."""
+    primary = Server(COMMITS, is_last_primary=True, is_up=False)
+    replica = Server(0, is_voter=False, is_up=False, is_in_failsafe=launcher.bars_nobody(voters=0, members=1))
+    for first, *others in combinations_with_replacement(range(COMMITS, -1, -1), members - 1):
+        for is_drained in (False, True):
+            replicas = [replica._replace(commits=commits) for commits in others]
+            servers = (primary, replica._replace(commits=first, is_drained=is_drained), *replicas)
+            yield Cluster(tuple(sorted(servers)), 0, first, resets)
+
+
+def completed(cluster: Cluster) -> Cluster:
+    """Returns the cluster after `heal` on a replica has looked at /sync."""
+    sync, members = _as_members_see(cluster)
+    record = {"leader": sync.last_primary, "sync_standby": ",".join(sync.confirming)}
+    complete = heal.completed_sync(record, set(map(str, range(len(cluster.servers)))))
+    if cluster.candidate or not members.keys() - {sync.last_primary} or not complete:
+        return cluster
+    servers = tuple(sorted(server._replace(is_voter=True) for server in cluster.servers))
+    return cluster._replace(servers=servers, quorum=complete["quorum"])
+
+
 def reachable(starts: Iterable[Cluster], *, with_faults: bool = True) -> Iterator[Cluster]:
     """Yields each cluster that can follow, the nearest first."""
     unvisited = deque(seen := set(starts))
@@ -93,6 +115,7 @@ def _faults(cluster: Cluster) -> Iterator[Cluster]:
 def _election_steps(cluster: Cluster) -> Iterator[Cluster]:
     candidate = cluster.candidate
     if not candidate:
+        yield completed(cluster)
         yield from (
             cluster.changed(server, holds_key=True) for server in cluster.servers if is_elected(cluster, server)
         )
@@ -130,6 +153,7 @@ def is_promoted(cluster: Cluster) -> bool:
 
 
 def reason_to_wait(cluster: Cluster) -> str:
+    cluster = completed(cluster)
     sync, members = _as_members_see(cluster)
     failsafe = [str(number) for number, server in enumerate(cluster.servers) if server.is_in_failsafe]
     return election.reason_to_wait(sync, members, failsafe)
@@ -157,6 +181,7 @@ def gets_primary(cluster: Cluster) -> bool:
 
 def is_provable(cluster: Cluster) -> bool:
     """Returns whether the servers that take part prove that one of them has all commits, and could commit again."""
+    cluster = completed(cluster)
     voters = [server for server in cluster.servers if server.is_voter and server.takes_part]
     has_replica = sum(server.is_up for server in cluster.servers) > 1
     return has_replica and (len(voters) > cluster.quorum or any(voter.is_last_primary for voter in voters))

@@ -7,11 +7,12 @@ from functools import cache
 import pytest
 
 from colonnade.components.shared.postgres.zones import confirming_replicas
-from colonnade.onhost.programs.patroni import election, launcher
+from colonnade.onhost.programs.patroni import election, heal, launcher
 from tests.failover_model.elections import (
     gets_primary,
     is_promoted,
     is_provable,
+    lone_outages,
     loses_commit,
     outages,
     reachable,
@@ -26,7 +27,7 @@ SHOWN, TOO_RECENT = True, False
 
 @cache
 def clusters(members, confirmations):
-    return list(reachable(outages(members, confirmations, (SHOWN,))))
+    return list(reachable([*outages(members, confirmations, (SHOWN,)), *lone_outages(members, (SHOWN,))]))
 
 
 def is_stuck(cluster):
@@ -74,6 +75,19 @@ def test_it_finds_what_the_stamp_is_for():
 def test_it_finds_why_a_candidate_must_not_write_failsafe(monkeypatch):
     monkeypatch.setattr(launcher, "writes_failsafe", lambda role: True)
     assert any(map(is_stuck, reachable(outages(3, 1))))
+
+
+def test_it_finds_why_a_lone_primary_must_empty_failsafe(monkeypatch):
+    monkeypatch.setattr(launcher, "bars_nobody", lambda **_: False)
+    assert any(map(is_stuck, reachable(lone_outages(3))))
+
+
+def test_it_finds_why_all_replicas_of_a_lone_primary_must_vote(monkeypatch):
+    completed_sync = heal.completed_sync
+    monkeypatch.setattr(
+        heal, "completed_sync", lambda *known: (sync := completed_sync(*known)) and sync | {"quorum": 0}
+    )
+    assert any(map(loses_commit, reachable(lone_outages(3))))
 
 
 def test_it_finds_why_the_second_count_must_be_no_stricter_than_patronis(monkeypatch):

@@ -51,6 +51,11 @@ def writes_failsafe(role: str) -> bool:
     return role in ("primary", "promoted")
 
 
+def bars_nobody(voters: int, members: int) -> bool:
+    """Returns whether a primary in strict quorum mode is alone, so that any replica may confirm its next commit."""
+    return not voters or members <= 1
+
+
 def repair_failsafe() -> None:
     """Makes a candidate leave /failsafe as the last primary has written it, and a lone primary empty it."""
     from patroni import global_config
@@ -62,7 +67,7 @@ def repair_failsafe() -> None:
         is_strict = global_config.is_quorum_commit_mode and global_config.is_synchronous_mode_strict
         if not writes_failsafe(ha.state_handler.role):
             return None
-        is_alone = not ha.cluster.sync.voters or len(ha.cluster.members) <= 1
+        is_alone = bars_nobody(len(ha.cluster.sync.voters), len(ha.cluster.members))
         return {} if is_strict and is_alone else list_members(ha)
 
     if list_members:
