@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 import signal
 import subprocess
 from pathlib import Path
@@ -18,6 +19,11 @@ from tests.operations.standby.pairs import THREE_SERVERS
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(1800)]
 OVERLAY = THREE_SERVERS + '[lab]\nsuites = { s1 = "forky", s2 = "forky", s3 = "forky" }\n'
+NEW_DATABASE, HELD = "colonnade-rehearsal", "/run/conversion-is-held"
+HOLD = (
+    f"until ls {CONVERSION_DUMPS} 2>/dev/null | grep -q .; do sleep 0.2; done; "
+    f"systemctl kill --signal=STOP {NEW_DATABASE} && touch {HELD}"
+)
 VERSION = "SELECT current_setting('server_version_num')::int / 10000"
 CONTENTS = """
     SELECT md5(string_agg(products::text, ',' ORDER BY id)) FROM products;
@@ -62,24 +68,28 @@ def test_a_takeover_needs_a_release_for_the_new_python_and_a_rehearsal(pair):
 
 
 def take_over_until_it_dumps(pair):
-    """Returns the running command, and the server that converts."""
+    """Returns the running command, and the server that converts. Its new database stands still."""
+    servers = [server.name for server in pair.site(STANDBY).servers]
+    for name in servers:
+        on(pair.lab, name, f"rm -f {HELD}; systemd-run --quiet --collect --unit=hold sh -c {shlex.quote(HOLD)}")
     words = ["env", "--default-signal=INT", pair.lab.command, "take-over", "-e", STANDBY, "--yes"]
     command = subprocess.Popen(words, cwd=pair.lab.spec.parent, stderr=subprocess.PIPE, text=True)
-    while "has every commit" not in (line := command.stderr.readline()):
-        assert line
-    servers = [server.name for server in pair.site(STANDBY).servers]
 
     def converting():
-        return [name for name in servers if on(pair.lab, name, f"ls {CONVERSION_DUMPS} 2>/dev/null || true")]
+        assert command.poll() is None, command.communicate()[1]
+        return [name for name in servers if on(pair.lab, name, f"ls {HELD} 2>/dev/null || true")]
 
-    until(converting, "no server dumps", 300)
+    until(converting, "no server dumps", 400)
+    for name in servers:
+        on(pair.lab, name, "systemctl stop hold || true")
     return command, converting()[0]
 
 
 def test_an_interrupted_conversion_loses_nothing(pair):
     with pair.visitor(PRODUCTION).writing() as visitor:
-        command, _ = take_over_until_it_dumps(pair)
+        command, server = take_over_until_it_dumps(pair)
         command.send_signal(signal.SIGINT)
+        on(pair.lab, server, f"systemctl kill --signal=CONT {NEW_DATABASE}")
         print(command.communicate()[1])
         assert command.returncode == 130
         assert "serves again" in pair.run(PRODUCTION, "take-over", "--yes")
@@ -90,7 +100,7 @@ def test_an_interrupted_conversion_loses_nothing(pair):
 def test_the_old_site_serves_again_after_a_failed_conversion(pair):
     with pair.visitor(PRODUCTION).writing() as visitor:
         command, server = take_over_until_it_dumps(pair)
-        on(pair.lab, server, "systemctl kill --signal=KILL colonnade-rehearsal")
+        on(pair.lab, server, f"systemctl kill --signal=KILL {NEW_DATABASE}")
         print(said := command.communicate()[1])
         assert command.returncode and "shop serves again, and has lost nothing" in said
         visitor.await_writes()
