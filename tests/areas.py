@@ -309,7 +309,7 @@ AREAS = {
         "operations/deploy/migrations/migration onhost/steps/migrate components/app/*migration",
     ),
     "model": Area(
-        Cost(2, 1.0),
+        Cost(4, 1.0),
         _in("failover_model", "every_order elections reads") + _in("components", "mover"),
         "onhost/programs/patroni/failover.py onhost/programs/patroni/election",
     ),
