@@ -95,6 +95,7 @@ def test_an_interrupted_conversion_loses_nothing(pair):
         assert "serves again" in pair.run(PRODUCTION, "take-over", "--yes")
         visitor.await_writes()
     assert_has_all(visitor)
+    assert not on(pair.lab, server, f"ls -d {CONVERSION_DUMPS} 2>/dev/null || true")
 
 
 def test_the_old_site_serves_again_after_a_failed_conversion(pair):
@@ -102,7 +103,7 @@ def test_the_old_site_serves_again_after_a_failed_conversion(pair):
         command, server = take_over_until_it_dumps(pair)
         on(pair.lab, server, f"systemctl kill --signal=KILL {NEW_DATABASE}")
         print(said := command.communicate()[1])
-        assert command.returncode and "shop serves again, and has lost nothing" in said
+        assert command.returncode and "serves again, and has lost nothing" in said
         visitor.await_writes()
     assert_has_all(visitor)
 

@@ -8,6 +8,7 @@ from colonnade.components.patroni.configuration import (
     REST_PORT,
     pg_hba,
     pg_ident,
+    rest_check,
     rest_url,
 )
 from colonnade.components.patroni.drains import LINK
@@ -36,6 +37,7 @@ __all__ = [
     "is_unknown",
     "pg_hba",
     "pg_ident",
+    "rest_check",
     "rest_url",
     "role_of",
     "start_command",

@@ -7,6 +7,7 @@ from contextlib import suppress
 from functools import partial
 
 from colonnade.apply.drain.status import read_planned_outage
+from colonnade.components.patroni.api import rest_check, start_command
 from colonnade.components.pgbackrest.api import FOLLOW, ROOT
 from colonnade.components.shared.postgres.psql import psql
 from colonnade.components.uploads.api import uploads_unit
@@ -16,7 +17,7 @@ from colonnade.model.site import Role, apps_with_uploads
 from colonnade.onhost.lib.standby_paths import DISPENSABLE
 from colonnade.onhost.lib.unit_names import AppUnit
 from colonnade.onhost.lib.wal import parse_position, timeline_of
-from colonnade.operations.database_servers import find_primary, primary_by_files
+from colonnade.operations.database_servers import find_primary, last_primary, primary_by_files
 from colonnade.operations.detached import require_no_detached
 from colonnade.operations.maintenance import pause_apps, paused_apps, resume
 from colonnade.operations.restore.replace_database import STOP
@@ -25,11 +26,13 @@ from colonnade.operations.standby.caches import cache_primaries, copy_caches
 from colonnade.operations.standby.following import Pace, await_followers, lacks_wal
 from colonnade.operations.standby.site_servers import SiteServers
 from colonnade.operations.standby.situation import Stage
-from colonnade.remote.waiting import wait_for_all
+from colonnade.operations.standby.upgrade import discard_conversion
+from colonnade.remote.waiting import Wait, wait_for_all
 
 # Seconds for the requests in flight. Visitors wait meanwhile, so streams and WebSockets do not get the app's `drain`.
 IN_FLIGHT = 3
 UNMOUNT = 1
+HEAD_START = 30
 
 
 async def require_ready(old: SiteServers, new: SiteServers) -> None:
@@ -115,7 +118,9 @@ async def release(old: SiteServers) -> None:
 async def call_off(old: SiteServers, new: SiteServers) -> None:
     """Lets the site that has begun to hand over serve again. Servers of the other site may be missing."""
     with old.waiting("the database to start again"):
-        await old.allow_serving()
+        await old.run_role("unmark")
+        await _start_former_primary(old)
+        await old.run_role("start")
         await find_primary(old.session, old.fleet)
         await old.route("serve")
         with suppress(UserError):
@@ -123,3 +128,18 @@ async def call_off(old: SiteServers, new: SiteServers) -> None:
             await new.mark_stage(None)
     await resume(old.app_servers, old.session.log)
     await old.mark_stage(None)
+    with suppress(UserError):
+        await discard_conversion(new)
+
+
+async def _start_former_primary(old: SiteServers) -> None:
+    """Gives the former primary a head start in the election.
+
+    The replicas have stopped before its last WAL, which the standby has. Their promotion would begin another history.
+    """
+    if not (name := await last_primary(old.layout.postgres, old.databases)):
+        return
+    remote, wait = old.databases.remotes[name], Wait(HEAD_START, 0.5)
+    await remote.require(start_command(old.layout), "the database does not start")
+    while (await remote.run(rest_check(old.layout, remote.server, "/leader"))).status and await wait.pause():
+        pass

@@ -71,9 +71,6 @@ class SiteServers:
         script = " && ".join(f"{ROLE} {verb}" for verb in verbs)
         await self.fleet.require(script, f"failed: {script}")
 
-    async def allow_serving(self) -> None:
-        await self.run_role("unmark", "start")
-
     async def mark_stage(self, stage: Stage | None) -> None:
         """Marks on all servers how far a takeover has come, so that the same command goes on. None removes the mark."""
         await self.fleet.run_or_raise(lambda remote: ask(remote, write_stage, stage))

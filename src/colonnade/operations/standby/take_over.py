@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import tempfile
 from collections.abc import Awaitable, Callable, Iterable
-from contextlib import AsyncExitStack, suppress
+from contextlib import AsyncExitStack
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from time import time
@@ -204,9 +204,8 @@ class _Run:
 
     async def forget_old_state(self) -> None:
         await asyncio.gather(empty_caches(self.new), apps.skip_missed_jobs(self.new))
-        if await upgrade.with_older_data(self.new):
-            # It is from a planned takeover, and the partner may have served again since.
-            await upgrade.discard_conversion(self.new)
+        # It is from a planned takeover, and the partner may have served again since.
+        await upgrade.discard_conversion(self.new)
 
     async def convert(self) -> None:
         """Converts the data of an older PostgreSQL. After a failure, the old site serves again."""
@@ -220,8 +219,6 @@ class _Run:
                 await hand_over.call_off(self.old, self.new)
                 self.is_called_off = True
                 self.log(f"{self.old.site.name} serves again, and has lost nothing")
-                with suppress(UserError):
-                    await upgrade.discard_conversion(self.new)
             raise
 
     async def begin(self) -> None:

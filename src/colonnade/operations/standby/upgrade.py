@@ -62,7 +62,9 @@ async def note_rehearsed(remote: Remote, releases: Iterable[str]) -> None:
 
 
 async def discard_conversion(servers: SiteServers) -> None:
-    await servers.databases.require(f"{CONVERT} stop", "an earlier conversion cannot be removed")
+    """Removes what a conversion has left, if these servers have an older PostgreSQL's data."""
+    if await with_older_data(servers):
+        await servers.databases.require(f"{CONVERT} stop", "an earlier conversion cannot be removed")
 
 
 async def _convert(servers: SiteServers, name: str | None) -> Remote:
