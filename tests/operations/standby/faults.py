@@ -12,7 +12,7 @@ import pytest
 
 from colonnade.errors import UserError
 from colonnade.onhost.lib import standby_paths as paths
-from tests.operations.standby.world import NEWER, Killed
+from tests.operations.standby.world import CONVERTED, NEWER, Killed
 
 MOST_COMMANDS = 12
 
@@ -58,11 +58,16 @@ def newer_standby(world):
 
 
 def converted_and_called_off(world):
-    """A conversion of an earlier state is left on a server."""
+    """A conversion of an earlier state is left on a server that the call-off has not reached."""
     world.upgrade()
     begun_handover(world)
     world.on_call = lambda _: None
+    left = [(server, server.files[CONVERTED]) for server in world.new.servers.values() if CONVERTED in server.files]
     world.take_over(world.old)
+    assert left
+    for server, version in left:
+        assert CONVERTED not in server.files
+        server.files[CONVERTED] = version
     world.advance(120)
     world.calls.clear()
 

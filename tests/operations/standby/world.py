@@ -520,7 +520,7 @@ def _install_operations(monkeypatch):
     for owner, names in (
         (take_over, ("apply_under_lock", "preview_apply", "empty_caches")),
         (promotion, ("advance_counters",)),
-        (hand_over, ("require_ready", "copy_caches", "_stop_units")),
+        (hand_over, ("require_ready", "copy_caches", "_stop_units", "_start_former_primary")),
     ):
         for name in names:
             _replace(monkeypatch, owner, name)
