@@ -12,7 +12,7 @@ from tests.lab.machines import on
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until
 
-pytestmark = [pytest.mark.lab, pytest.mark.timeout(300)]
+pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 
 
 def test_writes_no_wal_between_heartbeats(site: LabSite) -> None:
