@@ -132,6 +132,8 @@ def common_resources(layout: Layout) -> Iterable[Resource]:
     """Yields the packages, folders, files and units that are the same on every server."""
     for name in ("chrony", "iproute2", "unattended-upgrades", "python3"):
         yield Package(name)
+    # For uploads, disks and reserved blocks. In Debian 14, systemd no longer brings it.
+    yield Package("mount")
     # Browsers and imported databases use older names of time zones, such as Asia/Calcutta.
     yield Package("tzdata-legacy")
     # `systemd-run --wait` and node-exporter ask systemd over it.
