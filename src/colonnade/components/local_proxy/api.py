@@ -3,7 +3,6 @@
 from colonnade.components.local_proxy import (
     DRAINED,
     GATE_HEADER,
-    NAME,
     NO_WORKER,
     USER,
     WORKER_COOKIE,
@@ -12,7 +11,7 @@ from colonnade.components.local_proxy import (
     relay,
     worker_drains,
 )
-from colonnade.components.local_proxy.paths import CONFIG, SOCKET
+from colonnade.components.local_proxy.paths import CONFIG, NAME, SOCKET
 from colonnade.components.local_proxy.scripts import LOGIN_LUA
 from colonnade.components.local_proxy.worker_members import drainable_servers, relay_sections
 
