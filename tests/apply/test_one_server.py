@@ -13,8 +13,9 @@ from colonnade.errors import UserError
 from colonnade.model.plan import PREPARE, RETIRE
 from colonnade.model.recovery import FIRST_CACHE
 from colonnade.model.site import Role
+from tests.apply.disturbances import edit
 from tests.apply.machine import Machine
-from tests.apply.world import applied, carry_out, machines, read
+from tests.apply.world import applied, carry_out, in_order, machines, read
 from tests.sites import changed, design_of, example, file_of
 
 THREE = replace(example("trio"), vips=())
@@ -35,6 +36,14 @@ def test_growing_stops_nothing_that_visitors_need():
     require_voters_stay(THREE, read(world))
     stopped = {c.target for c in make_plan(design, read(world)).changes if c.stops}
     assert stopped == {"prometheus-alertmanager.service", "prometheus-node-exporter.service"}
+
+
+def test_nginx_listens_anew_before_the_load_balancer_uses_another_address():
+    world = one_server()
+    for path in ("/etc/haproxy/haproxy.cfg", "/etc/nginx/nginx.conf"):
+        edit(world["a"], path)
+    changes = in_order(make_plan(design_of(ONE), read(world)))
+    assert [change.target for change in changes if change.action == "reload"] == ["nginx.service", "haproxy.service"]
 
 
 def test_sentinel_runs_from_the_second_server_on():
