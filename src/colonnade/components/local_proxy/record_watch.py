@@ -47,9 +47,10 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
 
 def probes(layout: Layout, server: Server) -> Iterable[Probe]:
     """Yields a probe for each app that reports changes which this server has missed."""
+    component = "app" if server.has(Role.APP) else "endpoints"
     for app in layout.site.apps if _others(layout, server) else ():
         command = f"cat {missed_note(app.name)} 2>/dev/null || echo {NONE_MISSED}"
-        yield Probe("app", f"changes of {app.spec_name}", command, partial(read_missed, app.name))
+        yield Probe(component, f"changes of {app.spec_name}", command, partial(read_missed, app.name))
 
 
 def read_missed(app: str, output: Output) -> Result:
