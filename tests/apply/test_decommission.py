@@ -107,7 +107,7 @@ def test_a_leave_in_order() -> None:
     # Who only watches goes first, the firewall last.
     exporters = ["prometheus-nginx-exporter.service", "prometheus-node-exporter.service"]
     access_log = ["colonnade-access-log-sync.service", "colonnade-access-log.timer"]
-    web = [*access_log, "nginx.service", "colonnade-endpoints.service"]
+    web = [*access_log, "nginx.service", "colonnade-endpoints.service", "colonnade-live-record-watch.service"]
     assert stopped == ["colonnade-events.service", *exporters, *web, "nftables.service"]
     assert [change.step["op"] for change in removal.deletions] == ["retire"]
     # What a plain server needs goes on: the operator's way in, its clock.

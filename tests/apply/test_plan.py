@@ -101,7 +101,7 @@ def test_a_role_that_moves_away_takes_its_units_along_and_its_files_after_them()
     plan = replan("guestbook", design_of(replace(site, servers=servers)))
     assert not [c for c in plan.of((PREPARE,))["web2"] if c.action in ("stop", "remove")]
     web2 = list(plan.of(plan.phases[-1])["web2"])
-    assert [change.action for change in web2] == ["stop"] * 5 + ["remove"]
+    assert [change.action for change in web2] == ["stop"] * 6 + ["remove"]
     gone = ["colonnade-endpoints.service", "nginx.service", "prometheus-nginx-exporter.service"]
     access_log = ["colonnade-access-log-sync.service", "colonnade-access-log.timer"]
     assert [change.target for change in web2[:5]] == [*access_log, *gone]

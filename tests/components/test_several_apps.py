@@ -17,7 +17,7 @@ WEB = App("web", Path(), asgi="shop.main:app", static="static")
 API = App("api", Path(), asgi="shop.api:app", static="static", static_url="/api/static/", prefix="/api", position=1)
 OTHER = App("other", Path(), asgi="shop.other:app", hosts=("o.example.com", "p.example.com"), prefix="/x", position=2)
 LOCATION = re.compile(
-    r"location (=? ?/\S*) \{\s+(?:(?:gzip on|set \$app \w+);\s+|#.*\s+|if \(.*\s+return 403;\s+\}\s+|if \(.*\}\s+)*"
+    r"location (=? ?/\S*) \{\s+(?:(?:gzip on|set \$app \w+);\s+|#.*\s+|if \(.*\s+return 4\d\d;\s+\}\s+|if \(.*\}\s+)*"
     r"(?:proxy_pass http://|root /srv/colonnade/|return )(\w+)"
 )
 

@@ -249,9 +249,9 @@ def drains(layout: Layout, server: Server) -> Iterable[Drain]:
         yield balancer_health.balancer_drain(server)
     for web in layout.listeners_of("nginx", "web"):
         if web.server == server.name:
-            member = Member(server.name, web.port, server.weight, tls=True)
-            backend = Backend("web", (member,), BALANCER, DRAINED, CONFIG)
             for balancer in layout.with_role(Role.LB):
+                member = Member(server.name, web.port, server.weight, tls=balancer.name != server.name)
+                backend = Backend("web", (member,), BALANCER, DRAINED, CONFIG)
                 yield Drain("nginx", server.name, balancer.name, *backend.commands)
 
 
