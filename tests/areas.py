@@ -497,7 +497,8 @@ AREAS = {
         Cost(23, 7.5),
         _in("lab/trio", "site addresses etcd_restart memory_limit ports timeline releases"),
         "components/etcd onhost/programs/etcd design/ports operations/deploy/visitors/ onhost/steps/visitor_ "
-        "components/local_proxy/*record?watch onhost/programs/app/watch_record onhost/programs/app/missed onhost/steps/held",
+        "components/local_proxy/*record?watch onhost/programs/app/watch_record onhost/programs/app/missed "
+        "onhost/steps/held",
     ),
     "try": Area(
         Cost(7, 2.9),

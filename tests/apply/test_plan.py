@@ -102,11 +102,12 @@ def test_a_role_that_moves_away_takes_its_units_along_and_its_files_after_them()
     assert not [c for c in plan.of((PREPARE,))["web2"] if c.action in ("stop", "remove")]
     web2 = list(plan.of(plan.phases[-1])["web2"])
     assert [change.action for change in web2] == ["stop"] * 6 + ["remove"]
-    gone = ["colonnade-endpoints.service", "nginx.service", "prometheus-nginx-exporter.service"]
+    proxy = ["colonnade-endpoints.service", "colonnade-live-record-watch.service"]
+    gone = [*proxy, "nginx.service", "prometheus-nginx-exporter.service"]
     access_log = ["colonnade-access-log-sync.service", "colonnade-access-log.timer"]
-    assert [change.target for change in web2[:5]] == [*access_log, *gone]
-    assert "/etc/nginx/nginx.conf" in web2[5].target.split()
-    assert all(change.stops and not change.first for change in web2[:5])
+    assert [change.target for change in web2[:6]] == [*access_log, *gone]
+    assert "/etc/nginx/nginx.conf" in web2[6].target.split()
+    assert all(change.stops and not change.first for change in web2[:6])
 
 
 def test_a_removed_app_ends_its_background_work_before_it_loses_a_service_and_its_workers_afterwards() -> None:
