@@ -49,7 +49,7 @@ def test_a_web_server_that_has_missed_a_release_serves_none_of_its_static_files(
     def reasons():
         return str(guestbook.status()["reasons"])
 
-    with rewritten(guestbook.spec.parent / "guestbook/static/style.css", "p {}"):
+    with rewritten(guestbook.spec.parent / "static/style.css", "p {}"):
         guestbook.lab("stop", "web2")
         try:
             guestbook.run("deploy", "-e", "lab", "--reachable")
