@@ -51,6 +51,8 @@ async def add_note(request: Request) -> Response:
 
 
 async def overview(request: Request) -> Response:
+    if "session" not in request.cookies:
+        return RedirectResponse("/login", 302)
     user = await user_of(request)
     results = [await query(text, user) for text in QUERIES.values()]
     name = escape(results[0][0][0])

@@ -30,6 +30,7 @@ app.post("/notes", async (request, response) => {
 });
 
 app.get("/", async (request, response) => {
+  if (!request.headers.cookie?.includes("session=")) return response.redirect("/login");
   const user = await userOf(request);
   const results = [];
   for (const text of queries) results.push(await query(text, user));
