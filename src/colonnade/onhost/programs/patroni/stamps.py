@@ -32,9 +32,13 @@ def main(*words: str) -> None:
     # An empty folder gets a copy of the primary's, with that stamp.
     is_voter = settings["has_replicas"] and os.path.exists(f"{cluster.data}/PG_VERSION")
     if words == ("stop",):
-        # Beside a PostgreSQL that outlives its Patroni, `heal` still writes the stamp.
-        if is_voter and not os.path.exists(f"{cluster.data}/postmaster.pid"):
-            renew_unless_reset(cluster)
+        # Beside a PostgreSQL that outlives its Patroni, `heal` still writes the stamp. No shutdown waits for etcd.
+        has_stopped = is_voter and not os.path.exists(f"{cluster.data}/postmaster.pid")
+        try:
+            if has_stopped and not is_reset(cluster, keys := cluster.patroni_keys()):
+                renew(cluster, keys)
+        except OSError as error:
+            warn(str(error))
     elif is_voter and is_reset(cluster, await_keys(cluster)):
         write_atomically(BAR_FILE, BAR, durable=False)
         warn(f"{cluster.server} {BARRED}")
@@ -62,16 +66,6 @@ def renew(cluster: Cluster, keys: dict[str, Key]) -> None:
     stamp = str(max(int(time.time()), max(_stamps(cluster, keys)) + 1))
     write_atomically(f"{cluster.data}/{STAMP_FILE}", stamp, 0o600)
     cluster.etcd.put(f"{cluster.prefix}{STAMPS}{cluster.server}", stamp)
-
-
-def renew_unless_reset(cluster: Cluster) -> None:
-    """Asks etcd only once, so that no shutdown waits for it."""
-    try:
-        keys = cluster.patroni_keys()
-        if not is_reset(cluster, keys):
-            renew(cluster, keys)
-    except OSError as error:
-        warn(str(error))
 
 
 def _stamps(cluster: Cluster, keys: dict[str, Key]) -> tuple[int, int]:
