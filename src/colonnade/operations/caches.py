@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from colonnade.errors import UserError
 from colonnade.model.app import App
@@ -22,6 +22,7 @@ FAILOVER = 30.0
 UNRECORDED = "the state of Valkey cannot be recorded"
 CLEARED = "Valkey keeps only queues and counters: sessions and cached values are deleted."
 EMPTIED = "The app's Valkey is emptied: its sessions and tasks would refer to other rows."
+STAYS_CLOSED = "stays in maintenance, because its Valkey has outdated values and no primary"
 
 
 async def empty_cache(site: Site, fleet: Fleet, app: App) -> None:
@@ -49,16 +50,23 @@ async def try_clear_stale(site: Site, fleet: Fleet) -> list[App]:
     return stale
 
 
-async def clear_stale(site: Site, fleet: Fleet, log: Log) -> None:
-    """Like `try_clear_stale`, but waits for a failover. An app whose Valkey stays outdated goes into maintenance."""
+async def clear_stale(site: Site, fleet: Fleet, log: Log) -> list[App]:
+    """Like `try_clear_stale`, but waits for a failover. The apps that it returns are in maintenance."""
     wait = Wait(FAILOVER, 1.0)
     with waiting_for(server_lines(log), site.name, "Valkey to delete sessions and cached values"):
         while (stale := await try_clear_stale(site, fleet)) and await wait.pause():
             pass
     for app in stale:
         await switch_maintenance(site, fleet, "on", [app.name])
-        log(f"warning: {app.spec_name} stays in maintenance, because its Valkey has outdated values and no primary")
-        log(f"  try: colonnade recover, and then colonnade maintenance off --app {app.spec_name}")
+        log(f"warning: {app.spec_name} {STAYS_CLOSED}")
+    return stale
+
+
+def require_none_stale(stale: Sequence[App]) -> None:
+    """Raises UserError for the apps that `clear_stale` has returned. A command calls this when all else is done."""
+    if stale:
+        hint = "colonnade recover, and then for each app: colonnade maintenance off --app APP"
+        raise UserError(" and ".join(app.spec_name for app in stale), f"{STAYS_CLOSED}; all else is done", hint)
 
 
 async def _delete(site: Site, fleet: Fleet, app: App, *, keep_queues: bool) -> bool:

@@ -189,10 +189,11 @@ def test_an_app_serves_again_after_a_failure_unless_an_attempt_may_have_replaced
 
 def test_an_app_whose_valkey_stays_outdated_stays_in_maintenance(site, monkeypatch):
     async def replace_data(steps, _):
-        await caches.clear_stale(steps.session.site, steps.fleet, steps.session.log)
+        return await caches.clear_stale(steps.session.site, steps.fleet, steps.session.log)
 
     monkeypatch.setattr(caches, "FAILOVER", 0)
     site.steps.note(caches, "try_clear_stale", lambda of_site, _: [app for app in of_site.apps if app.name == "web"])
     monkeypatch.setattr(restore._Restore, "replace_database", replace_data)
-    site.steps.run(*SITE)
+    with pytest.raises(UserError, match="web: stays in maintenance, because its Valkey"):
+        site.steps.run(*SITE)
     assert site.closed() == CLOSED

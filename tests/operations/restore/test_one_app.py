@@ -84,7 +84,7 @@ def open_session(server, tmp_path, monkeypatch, app_keys=""):
     for module, name in ((one_app, "find_primary"), (beside, "find_primary"), (beside, "find_replica")):
         monkeypatch.setattr(module, name, AsyncMock(return_value=remote))
     for name in ("show_page", "hide_page", "clear_stale"):
-        monkeypatch.setattr(one_app, name, AsyncMock())
+        monkeypatch.setattr(one_app, name, AsyncMock(return_value=[]))
     return SimpleNamespace(site=layout.site, layout=lambda: layout, visitor_cas="", log=logged.append, logged=logged)
 
 

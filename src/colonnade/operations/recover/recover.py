@@ -14,7 +14,7 @@ from colonnade.model.probe import Status
 from colonnade.model.progress import Log, server_lines
 from colonnade.model.site import Role, Site
 from colonnade.observe.run_probes import run_probes
-from colonnade.operations.caches import CLEARED, clear_stale, mark_stale, try_clear_stale
+from colonnade.operations.caches import CLEARED, clear_stale, mark_stale, require_none_stale, try_clear_stale
 from colonnade.operations.database_servers import server_with_role
 from colonnade.operations.opening.lock import site_lock
 from colonnade.operations.opening.run_record import recorded_run
@@ -91,9 +91,11 @@ class Recovery:
                 done.append(step)
                 # Valkey may have got its primary back in this step.
                 await try_clear_stale(self.layout.site, self.fleet)
-            await clear_stale(self.layout.site, self.fleet, self.log)
+            stale = await clear_stale(self.layout.site, self.fleet, self.log)
             with self._waiting("a write to succeed"):
-                return await self._committing_primary(), len(done)
+                primary = await self._committing_primary()
+            require_none_stale(stale)
+            return primary, len(done)
 
     def _waiting(self, what: str) -> AbstractContextManager[Waiting]:
         return waiting_for(server_lines(self.log), self.layout.site.name, what)

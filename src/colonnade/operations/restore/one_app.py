@@ -15,7 +15,7 @@ from colonnade.model.site import Role
 from colonnade.operations.backup.listing import read_all_backups
 from colonnade.operations.backup.recovery_target import Goal
 from colonnade.operations.backup.server_programs import find_target
-from colonnade.operations.caches import CLEARED, clear_stale, mark_stale
+from colonnade.operations.caches import CLEARED, clear_stale, mark_stale, require_none_stale
 from colonnade.operations.database_servers import find_primary
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.servers.server_steps import AppServers
@@ -62,10 +62,11 @@ async def restore_app(
         restore = _AppRestore(session, AppServers(session.layout(), fleet, app), databases, moment, request)
         changes = await restore.confirm(yes)
         with scratch_folder() as folder:
-            await restore.replace_database(await restore.export(folder), command)
+            stale = await restore.replace_database(await restore.export(folder), command)
         await forget_migrations([restore.servers])
         await match_releases(session, changes, request.release)
         await restore.open_app()
+        require_none_stale(stale)
 
 
 @dataclass(frozen=True)
@@ -108,8 +109,11 @@ class _AppRestore:
         finally:
             await copy.run(STOP_COPY)
 
-    async def replace_database(self, dump: ExactDump, command: str) -> None:
-        """Loads the dump beside the app's database. Only then it closes the app, and swaps the databases."""
+    async def replace_database(self, dump: ExactDump, command: str) -> list[App]:
+        """Loads the dump beside the app's database. Only then it closes the app, and swaps the databases.
+
+        Returns the app if its Valkey is still outdated.
+        """
         app = self.servers.app
         log = self.session.log
         require_extensions(app, "the backup", dump.traits.extensions)
@@ -122,12 +126,13 @@ class _AppRestore:
                 await room.watch(load_exactly(primary, app, dump, log))
             await self._close_app(primary, command)
             await mark_stale(self.session.site, self.servers.fleet, [app])
-            await clear_stale(self.session.site, self.servers.fleet, log)
+            stale = await clear_stale(self.session.site, self.servers.fleet, log)
             async with database.app_shut_out():
                 await carry_sequences(primary, app.name, Former.COMPLETE, log)
                 await database.swap()
         await database.finish(log)
         await load_cron_jobs(primary, app, dump)
+        return stale
 
     async def _close_app(self, primary: Remote, command: str) -> None:
         """Ends the app's writes, and saves what must outlast the swap. If that fails, the app serves again."""

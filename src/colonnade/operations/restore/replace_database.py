@@ -15,6 +15,7 @@ from colonnade.components.patroni.api import RESET, is_unknown, role_of, start_c
 from colonnade.components.pgbackrest.api import ROOT
 from colonnade.components.shared.postgres.replication import as_primary_sees
 from colonnade.errors import UserError
+from colonnade.model.app import App
 from colonnade.model.layout import Layout
 from colonnade.model.postgres import Postgres
 from colonnade.model.probe import Reading
@@ -124,18 +125,20 @@ class DatabaseReplacement:
         timeline, position = answers[self.primary].decode().split()
         return Archived(timeline_of(timeline), position)
 
-    async def run(self, commands: Mapping[str, str], all_servers: Fleet, knowledge: Former) -> None:
+    async def run(self, commands: Mapping[str, str], all_servers: Fleet, knowledge: Former) -> list[App]:
         """Replace each server's data with its command, and start the cluster.
 
         Sequences and Valkey come before the start, while no app can write. This may be run again after any failure.
+        Returns the apps whose Valkey is still outdated.
         """
         await self.stop()
         await self.replace(commands)
         site, primary = self.layout.site, self.fleet.remotes[self.primary]
         await advance_counters(self.layout, primary, await ask(primary, kept_sequences), knowledge, self.log)
         await mark_stale(site, all_servers, site.apps)
-        await clear_stale(site, all_servers, self.log)
+        stale = await clear_stale(site, all_servers, self.log)
         await self.start_anew()
+        return stale
 
     async def keep_present(self, running_primary: str | None) -> None:
         """Stops the database, and lets each server that has room copy its data, for `restore --abort`."""

@@ -21,7 +21,7 @@ from colonnade.operations.backup.recovery_target import (
     restore_to_undo,
 )
 from colonnade.operations.backup.server_programs import find_target
-from colonnade.operations.caches import CLEARED
+from colonnade.operations.caches import CLEARED, require_none_stale
 from colonnade.operations.database_servers import FAILOVER, database_fleet, primary_by_files
 from colonnade.operations.deploy.releases import Releases
 from colonnade.operations.deploy.saved.release_copies import choose_in_bucket
@@ -116,7 +116,7 @@ async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bo
         async with unmounted_uploads(site, fleet):
             begun = await restore.record_begin(primary)
             # After a failure from here on the page stays: a partly restored database must not serve.
-            await restore.replace_database(primary)
+            stale = await restore.replace_database(primary)
         await restore.record_database_whole(begun)
         await restore.update_extensions(primary)
         # A migration and the visitors both need the files.
@@ -126,6 +126,7 @@ async def restore_in_place(session: Session, request: RestoreRequest, *, yes: bo
         await restore.record_undone(begun)
         await restore.start_backup()
         _require_none_unmounted(unmounted)
+        require_none_stale(stale)
     return Restored(plan.moment, perf_counter() - started)
 
 
@@ -182,7 +183,8 @@ class _Restore:
                 await hide_page(self.session, self.fleet, self.session.site.apps, "site")
             raise
 
-    async def replace_database(self, primary: str | None) -> None:
+    async def replace_database(self, primary: str | None) -> list[App]:
+        """Returns the apps whose Valkey is still outdated."""
         replacement = self._replacement(primary)
         postgres = replacement.layout.postgres
         if self._has_whole_data(primary):
@@ -190,7 +192,7 @@ class _Restore:
         goal, target = self.plan.goal, self.plan.target
         commands = restore_commands(postgres, self.databases.remotes, replacement.primary, target)
         try:
-            await replacement.run(commands, self.fleet, Former.COMPLETE)
+            return await replacement.run(commands, self.fleet, Former.COMPLETE)
         except NotRestored as error:
             other = await earlier_backup_hint(self.databases.remotes[error.where], goal, target, self.request.skip)
             way_back = f"to serve the former data again: {ABORT}" if await read_kept(self.databases) else error.hint
