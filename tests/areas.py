@@ -126,7 +126,6 @@ AREAS = {
     "browsers": Area(
         Cost(27, 11.2),
         "lab/browsers",
-        "operations/deploy/files/own_assets operations/deploy/files/hashed_files onhost/steps/page_files "
         "init/stacks/node_",
     ),
     "buckets": Area(

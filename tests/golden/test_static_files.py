@@ -22,8 +22,17 @@ apps.older = {{ {APP}, prefix = "/older", static_url = "/older/assets/" }}
 apps.bare = {{ path = ".", command = "serve", workers = 1, prefix = "/bare" }}
 """
 FILES = {"current": "1rmq-uu35d-ci.js", "next": "index-DiwrgTda.css", "last": "Bk_Z3x9a.js", "kept-4": "logo.svg"}
-BUNDLED = {"current": "_next/static/chunks/[id].js", "next": "_nuxt/b.css", "kept-4": "assets/Cart-DiwrgTda.js"}
 YEAR, ASK_EACH_TIME = "public, max-age=31536000, immutable", "no-cache"
+# The release, the folder in the URL, the name in the static layer, and the lifetime.
+BUNDLED = (
+    ("current", "", "_next/static/chunks/[id].js", YEAR),
+    ("next", "", "_nuxt/b.css", YEAR),
+    ("next", "_app/immutable/nodes/", "0.Bk_Z3x9a.js", YEAR),
+    ("last", "static/js/", "787.5f2c8e01.chunk.js", YEAR),
+    ("last", "", "main.5f2c8e01.js", YEAR),
+    ("kept-4", "assets/", "Cart-DiwrgTda.js", ASK_EACH_TIME),
+    ("kept-4", "", "assets/index-dqwrgtda.js", ASK_EACH_TIME),
+)
 
 
 @pytest.fixture(scope="module")
@@ -34,7 +43,7 @@ def server(root: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Run
                 folder = f"/srv/colonnade/{app}/{link}/static"
                 assert started.succeeds(f"mkdir -p {folder} && echo {link} >{folder}/{name}")
         assert started.succeeds("rm -r /srv/colonnade/older/current/static")
-        for link, name in BUNDLED.items():
+        for link, _, name, _ in BUNDLED:
             file = f"/srv/colonnade/bare/{link}/static/-/{name}"
             assert started.succeeds(f"mkdir -p $(dirname {file}) && echo {link} >{file}")
         yield started
@@ -64,9 +73,8 @@ def test_a_release_from_before_the_key_goes_on_serving_its_own_files(server):
 
 
 def test_a_bundlers_files_of_each_release_are_served_without_a_key(server):
-    for link, name in BUNDLED.items():
-        answer = server.ask(f"/bare/base/{quote(name)}?v=1")
-        lifetime = ASK_EACH_TIME if name.startswith("assets") else YEAR
+    for link, folder, name, lifetime in BUNDLED:
+        answer = server.ask(f"/bare/base/{folder}{quote(name)}?v=1")
         assert (answer.body, answer.headers["cache-control"]) == (f"{link}\n", lifetime)
     for path in ("/bare/assets/made%20by-the-app.js?v=1", "/bare/assets/Cart-DiwrgTda.js/page"):
         answer = server.ask(path)

@@ -52,7 +52,6 @@ class Terminal(Site):
         steps.around(deploy, "recorded_run", SimpleNamespace())
         steps.note(deploy, "make_live", "r1", lambda *_: "deploy")
         steps.note(deploy, "save_in_bucket")
-        steps.note(deploy, "read_own_assets", [])
 
     def _confirm(self, question, **_):
         self.steps.events.append(question)
@@ -158,7 +157,7 @@ def test_a_recovery_takes_no_risky_step_that_its_question_has_not_shown(terminal
     steps.around(recover, "recorded_run")
     steps.around(recover, "site_lock")
     steps.note(recover, "try_clear_stale")
-    steps.note(recover, "clear_stale")
+    steps.note(recover, "clear_stale", [])
     steps.note(recover, "read_state", State((), (), None, 2, 3))
     steps.note(recover, "next_step", lambda *_: left[0] if left else None)
     steps.note(recover.Repair, "carry_out", lambda *_: left.pop(0))

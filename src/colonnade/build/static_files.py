@@ -9,7 +9,7 @@ from pathlib import Path, PurePosixPath
 from colonnade.build.archive import Member, compress, stamp
 from colonnade.errors import UserError
 from colonnade.model.app import App
-from colonnade.model.bundled_files import keeps_bundled_files, kept_name
+from colonnade.model.bundled_files import keeps_bundled_files, kept_names
 
 TEXT = re.compile(r"\.(css|csv|html?|ico|js|json|map|md|mjs|otf|svg|ttf|txt|wasm|webmanifest|xml)$", re.IGNORECASE)
 
@@ -31,9 +31,18 @@ def collect(app: App, root: Path, tree: Iterable[Member]) -> tuple[Member, ...]:
 
 def bundled(app: App, tree: Iterable[Member]) -> tuple[Member, ...]:
     """Returns the scripts and stylesheets that a bundler has written into the release, named as nginx seeks them."""
-    regular = (member for member in tree if not member.folder and member.target is None)
-    by_name = {name: member for member in regular if keeps_bundled_files(app) and (name := kept_name(member.name))}
-    return tuple(Member(name, member.content, size=member.size) for name, member in sorted(by_name.items()))
+    if not keeps_bundled_files(app):
+        return ()
+    regular = {member.name: member for member in tree if not member.folder and member.target is None}
+    copies: dict[str, list[Member]] = {}
+    for path, name in kept_names(regular).items():
+        copies.setdefault(name, []).append(regular[path])
+    # A name that different files have is no hash of their content, so the app must serve them.
+    return tuple(
+        Member(name, first.content, size=first.size)
+        for name, (first, *others) in sorted(copies.items())
+        if all(other.read() == first.read() for other in others)
+    )
 
 
 def files(app: App, path: Path, tree: Iterable[Member]) -> tuple[Member, ...]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import math
 import ssl
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 
 from colonnade.onhost.lib.answers import Failed
 
@@ -26,7 +26,9 @@ def request_pages(host: str, requests: Sequence[tuple[str, Mapping[str, str]]], 
     Returns for each request its head, or None if the answer has not ended in time. A head has only Retry-After and
     the headers that the request had too. Raises Failed for a failed connection, which says nothing about the app.
     """
-    context = own_context()
+    # The request does not leave this server, and an expired certificate is no fault of a release.
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
     turns: dict[object, asyncio.Semaphore] = {}
 
     async def in_turn(path: str, headers: Mapping[str, str]) -> Head:
@@ -49,14 +51,6 @@ def request_pages(host: str, requests: Sequence[tuple[str, Mapping[str, str]]], 
     return asyncio.run(request_all())
 
 
-def own_context() -> ssl.SSLContext:
-    """Returns the TLS settings for a request to this server's load balancer."""
-    # The request does not leave this server, and an expired certificate is no fault of a release.
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    return context
-
-
 async def exchange(
     address: tuple[str, int],
     host: str,
@@ -64,7 +58,6 @@ async def exchange(
     headers: Mapping[str, str],
     context: ssl.SSLContext,
     most: float = math.inf,
-    on_piece: Callable[[bytes], None] = lambda piece: None,
 ) -> Head:
     """Requests a page, and reads its body to the end, or for `most` bytes. Raises OSError if there is no answer."""
     extra = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
@@ -74,7 +67,6 @@ async def exchange(
         head = await reader.readuntil(b"\r\n\r\n")
         while most > 0 and (piece := await reader.read(PIECE)):
             most -= len(piece)
-            on_piece(piece)
     except (asyncio.IncompleteReadError, asyncio.LimitOverrunError) as error:
         raise ConnectionError("the connection was closed without an answer") from error
     finally:

@@ -12,7 +12,6 @@ from colonnade.build.bundle import Bundle
 from colonnade.model.app import App
 from colonnade.model.progress import TransferProgress, silent
 from colonnade.operations.deploy.access.connect import Deployer, open_apps
-from colonnade.operations.deploy.files.own_assets import read_own_assets, report_own_assets
 from colonnade.operations.deploy.migrations.migration import Migration
 from colonnade.operations.deploy.preflight import AppDeploy, Questions, ask_questions, survey_apps
 from colonnade.operations.deploy.record.fleet_state import AppState
@@ -67,7 +66,6 @@ async def deploy(
         deploys = await survey_apps(built, all_releases)
         steps_back = await ask_questions(deployer, deploys, options.questions, applied=options.applied)
         visitors = await read_visitors(step.releases.servers for step in deploys if step.state.live)
-        own_assets = await read_own_assets(deploys)
         for step in deploys:
             # A question or another app's deploy takes time, after which the servers are surveyed again.
             surveyed = step.state if step is deploys[0] and not steps_back else None
@@ -77,7 +75,6 @@ async def deploy(
             # Also a release that was live already: the bucket may be newer, or a deploy was interrupted here.
             await save_in_bucket(deployer, step.releases, replace(step.bundle, release=live))
             on_live(Deployed(step.app.name, live, shipped is not None, seconds, step.bundle.private))
-        await report_own_assets(own_assets, deployer.operator.log)
         # Until its first release is live, all visitors of an app get errors.
         visitors += await read_visitors(step.releases.servers for step in deploys if not step.state.live)
         await report_errors(visitors, "deploy", deployer.operator.log)

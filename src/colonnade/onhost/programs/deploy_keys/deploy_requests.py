@@ -44,7 +44,6 @@ from colonnade.onhost.steps import (
     in_use,
     lock,
     migrate,
-    page_files,
     receive_layers,
     release,
     visitor_results,
@@ -180,10 +179,6 @@ def collect_call(app: str, granted: collect.CollectUnit, request: Document) -> p
 
 def pages_call(app: str, granted: PagesGrant, request: Document) -> partial[Any]:
     """Validates a request for pages of the health gate, and returns the call that fetches them."""
-    if request.get("op") == "files":
-        page, headers = granted_page(granted, request["page"], request["headers"])
-        seconds = number(request["seconds"], LONGEST_PAGE)
-        return partial(page_files.read_page_files, granted["host"], page, headers, seconds)
     number(len(request["requests"]), MOST_PAGES)
     requests = [granted_page(granted, path, sent) for path, sent in request["requests"]]
     return partial(https.request_pages, granted["host"], requests, number(request["seconds"], LONGEST_PAGE))

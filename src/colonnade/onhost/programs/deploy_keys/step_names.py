@@ -17,7 +17,6 @@ from colonnade.onhost.steps import (
     lock,
     migrate,
     old_copies,
-    page_files,
     receive_layers,
     release,
     sum_paths,
@@ -53,7 +52,6 @@ NAMES: dict[Callable[..., object], tuple[str, str]] = {
     collect.collect_static: ("collect", "collect"),
     collect.remove_collected: ("collect", "clear"),
     https.request_pages: ("pages", ""),
-    page_files.read_page_files: ("pages", "files"),
     # Only for developers.
     unfinished.mark_unfinished: ("restart", "mark"),
     unfinished.mark_finished: ("restart", "unmark"),
