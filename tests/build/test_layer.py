@@ -134,7 +134,7 @@ def test_what_no_release_uses_goes(folder: Path, monkeypatch: pytest.MonkeyPatch
     made(folder, new, monkeypatch)
     (folder / "half.part").mkdir()
     layers.sweep(str(folder), {new.name})
-    assert sorted(path.name for path in folder.iterdir()) == [new.name, f"{new.name}.json", f"{new.name}.list"]
+    assert sorted(path.name for path in folder.iterdir()) == [new.name, f"{new.name}.groups", f"{new.name}.json"]
 
 
 def test_an_image_gets_the_apps_user_and_keeps_its_own(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -105,13 +105,17 @@ def compress(data: bytes) -> bytes:
     return gzip.compress(data, 9, mtime=0)
 
 
-def stamp(data: bytes) -> int:
-    """Returns a modification time that follows from the content, in 2001 to 2010.
+def digest(data: bytes) -> str:
+    return hashlib.sha256(data).hexdigest()
+
+
+def stamp(content: str) -> int:
+    """Returns a modification time that follows from the content's digest, in 2001 to 2010.
 
     nginx builds ETag from time and size. With one fixed time, an edit that keeps the size would look unchanged to
     browsers; with the time of the unpacking, two web servers would disagree on the same file.
     """
-    return 1_000_000_000 + int(hashlib.sha256(data).hexdigest()[:7], 16)
+    return 1_000_000_000 + int(content[:7], 16)
 
 
 def _fill(raw: IO[bytes], members: Iterable[Member], level: int) -> None:
@@ -128,7 +132,7 @@ def _add(tar: tarfile.TarFile, member: Member) -> None:
     data = member.read()
     info = tarfile.TarInfo(member.name)
     info.mode = 0o755 if member.executable else 0o644
-    info.mtime = stamp(data) if member.mtime is None else member.mtime
+    info.mtime = stamp(digest(data)) if member.mtime is None else member.mtime
     if member.target is not None:
         info.type, info.linkname, info.mode = tarfile.SYMTYPE, member.target, 0o777
         tar.addfile(info)
@@ -137,6 +141,6 @@ def _add(tar: tarfile.TarFile, member: Member) -> None:
     tar.addfile(info, BytesIO(data))
 
 
-def executable(path: Path) -> bool:
+def executable(status: os.stat_result) -> bool:
     """Returns whether its owner may run the file; the rest of the mode depends on the umask of a checkout."""
-    return bool(path.stat().st_mode & 0o100)
+    return bool(status.st_mode & 0o100)

@@ -157,4 +157,4 @@ def private_files(config: ImageConfig, tree: ImageTree) -> list[str]:
 
 
 def _is_private(path: PurePosixPath, content: Path | bytes) -> bool:
-    return isinstance(content, Path) and is_private_file(path, content)
+    return isinstance(content, Path) and is_private_file(str(path), content)

@@ -13,7 +13,7 @@ from typing import Any, cast
 from zlib import crc32
 
 from colonnade.build import archive
-from colonnade.build.archive import Member, stamp
+from colonnade.build.archive import Member, digest, stamp
 from colonnade.errors import UserError
 from colonnade.onhost.steps.layers import FOLDER, Entry
 
@@ -38,7 +38,7 @@ class Part:
     def read(self) -> bytes:
         """Returns the content that the servers expect under this key."""
         data = self.member.read()
-        if not self.key.startswith(hashlib.sha256(data).hexdigest()):
+        if not self.key.startswith(digest(data)):
             hint = "deploy again, or name it in .colonnadeignore if the app does not need it"
             raise UserError(str(self.member.content), "changed while the release was built; nothing was changed", hint)
         return data
@@ -117,8 +117,8 @@ def _part(member: Member) -> Part:
     """Reads the member, and returns it with its key: the content's digest, plus mode and time where they are set."""
     if member.folder:
         return Part(member, FOLDER, 0, 0)
-    data = member.read()
+    content = digest(data := member.read())
     mode = "x" if member.executable else ""
     own_time = "" if member.mtime is None else f".{member.mtime}"
-    time = stamp(data) if member.mtime is None else member.mtime
-    return Part(member, hashlib.sha256(data).hexdigest() + mode + own_time, len(data), time)
+    time = stamp(content) if member.mtime is None else member.mtime
+    return Part(member, content + mode + own_time, len(data), time)

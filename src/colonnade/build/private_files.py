@@ -6,10 +6,11 @@ The name decides where it is sure. Otherwise the content decides: a certificate 
 from __future__ import annotations
 
 import re
-from contextlib import nullcontext
 from fnmatch import translate
+from io import FileIO
 from mmap import ACCESS_READ, mmap
-from pathlib import Path, PurePath
+from pathlib import Path
+from posixpath import basename
 
 from colonnade.errors import UserError
 
@@ -32,8 +33,6 @@ FOLDERS = _names(".aws", ".azure", ".gcloud", ".kube", ".ssh", ".gnupg", ".env",
 MAPS = _names("*.mbtiles", "*.gpkg")
 # What only the data folder of PostgreSQL, of MySQL and a dump by pg_dump in the directory format have.
 DATABASE_FOLDERS = ("PG_VERSION", "ibdata1", "toc.dat")
-# Bytes from which to map a file is faster than to read it.
-MAPPED = 1 << 16
 
 KEY = rb"-----BEGIN [A-Z0-9 ]*PRIVATE KEY"
 BEGINNING = re.compile(
@@ -62,11 +61,10 @@ CONTENT = tuple(
 )
 
 
-def is_private(path: Path, is_folder: bool) -> bool:
-    if not is_folder:
-        return is_private_file(path, path)
+def is_private_on_disk(folder: Path) -> bool:
+    """Returns whether a folder looks private, by its name or by the files in it."""
     try:
-        return is_private_folder(path.name) or any((path / marker).exists() for marker in DATABASE_FOLDERS)
+        return is_private_folder(folder.name) or any((folder / marker).exists() for marker in DATABASE_FOLDERS)
     except PermissionError:
         # Owned by another user, such as the data of a database in a container.
         return True
@@ -76,32 +74,38 @@ def is_private_folder(name: str) -> bool:
     return bool(FOLDERS.match(name))
 
 
-def is_private_file(path: PurePath, content: Path) -> bool:
-    """Returns whether a file looks private, by its name or by its content."""
-    if VARIABLES.match(path.name):
-        return not EXAMPLES.match(path.name)
-    return bool(FILES.match(path.name)) or (
-        content.is_file() and not MAPS.match(path.name) and _has_secret(path, content)
-    )
+def has_private_name(name: str) -> bool:
+    return not EXAMPLES.match(name) if VARIABLES.match(name) else bool(FILES.match(name))
 
 
-def _has_secret(path: PurePath, content: Path) -> bool:
-    """Returns whether the file's content matches a pattern of private data. Raises if the file cannot be read."""
-    # Lookup tables in a migration may come from a dump.
-    searched = _searched(path.name)
-    if searched and path.parent.name.startswith("migration"):
-        searched = []
-    if (size := content.stat().st_size) == 0:
+def is_private_file(path: str, content: Path | bytes) -> bool:
+    """Returns whether a file looks private, by its name or by its content. Raises if the file cannot be read."""
+    folder, _, name = path.rpartition("/")
+    if VARIABLES.match(name) or FILES.match(name):
+        return has_private_name(name)
+    if MAPS.match(name):
         return False
+    # Lookup tables in a migration may come from a dump.
+    searched = [] if basename(folder).startswith("migration") else _searched(name)
+    if isinstance(content, bytes):
+        return _has_secret(content, searched)
+    if not (content.is_file() and content.stat().st_size):
+        return False
+    with opened(str(content)) as file, mmap(file.fileno(), 0, access=ACCESS_READ) as data:
+        return _has_secret(data, searched)
+
+
+def opened(path: str) -> FileIO:
+    """Opens a file of the app. Raises UserError if that is not allowed."""
     try:
-        with (
-            content.open("rb", buffering=0) as file,
-            nullcontext(file.read(size)) if size < MAPPED else mmap(file.fileno(), 0, access=ACCESS_READ) as data,
-        ):
-            return bool(BEGINNING.match(data)) or any(pattern.search(data) for pattern in searched)
+        return FileIO(path)
     except PermissionError as error:
         hint = "give yourself permission, or name it in .colonnadeignore"
-        raise UserError(str(content), "cannot be read", hint) from error
+        raise UserError(path, "cannot be read", hint) from error
+
+
+def _has_secret(data: bytes | mmap, searched: list[re.Pattern[bytes]]) -> bool:
+    return bool(BEGINNING.match(data)) or any(pattern.search(data) for pattern in searched)
 
 
 def _searched(name: str) -> list[re.Pattern[bytes]]:

@@ -5,26 +5,29 @@ from __future__ import annotations
 import errno
 import os
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from difflib import get_close_matches
+from functools import partial
 from pathlib import Path
+from posixpath import basename
 from typing import TYPE_CHECKING
 
 from colonnade.build.archive import Member, executable
 from colonnade.build.entry_point import missing_entry_point
 from colonnade.build.ignore import deciding, ignored, is_environment, rules
 from colonnade.build.own_files import is_own
-from colonnade.build.private_files import is_private
+from colonnade.build.private_files import has_private_name, is_private_file, is_private_on_disk, opened
 from colonnade.errors import UserError
 from colonnade.model.app import App
 
 if TYPE_CHECKING:
     from colonnade.build.ignore import Rule
 
-Skip = Callable[[Path, str, bool], bool]
+Skip = Callable[[str, bool], bool]
 """Whether a path is left out, given its name in the tree and whether it is a folder."""
+Entry = os.DirEntry[str]
 
 
 IN_MEMORY = 1 << 20
@@ -48,55 +51,67 @@ def read_source(root: Path, *excluded: str | None) -> Source:
 
     Nothing below `excluded` is looked at, which may be large.
     """
-    private = set[str]()
-    members = _read(root, _left_out(root, excluded, private))
-    return Source(tuple(_first_reads(members)), tuple(sorted(private)))
+    ignore_rules, private, members = rules(root), set[str](), []
+    for name, entry in _files(root, _left_out(root, ignore_rules, excluded, private)):
+        # An editor's backup may be gone since the folder was listed.
+        with suppress(FileNotFoundError):
+            member = None if entry.is_symlink() else _first_read(name, entry.path)
+            content = member.content if member else Path(entry.path)
+            if is_private_file(entry.path, content) and not deciding(ignore_rules, name, False):
+                private.add(name)
+            else:
+                members.append(member or _link(root, Path(entry.path), name))
+    return Source(tuple(members), tuple(sorted(private)))
 
 
 def check_size(root: Path, *excluded: str | None) -> None:
     """Raises UserError if `read_source` would refuse the folder for its number of files."""
-    _limit_files(root, _left_out(root, excluded, set()))
+    _limit_files(root, _left_out(root, rules(root), excluded, set()))
 
 
-def _left_out(root: Path, excluded: tuple[str | None, ...], private: set[str]) -> Skip:
-    """Returns the test for what a release lacks. The test adds the names of private files to `private`."""
-    ignore_rules = rules(root)
+def _left_out(root: Path, ignore_rules: tuple[Rule, ...], excluded: tuple[str | None, ...], private: set[str]) -> Skip:
+    """Returns the test for what a release lacks whatever its content. The test adds private names to `private`."""
 
-    def skip(path: Path, name: str, is_folder: bool) -> bool:
-        """Returns whether to leave the path out. Adds it to `private` if that is the reason."""
+    def skip(name: str, is_folder: bool) -> bool:
         if name in excluded:
             return True
         if rule := deciding(ignore_rules, name, is_folder):
             return bool(rule.include)
-        if reason := is_private(path, is_folder):
+        if is_private := is_private_on_disk(root / name) if is_folder else has_private_name(basename(name)):
             private.add(f"{name}/" if is_folder else name)
-        return reason
+        return is_private
 
     return skip
 
 
-def _first_reads(members: Iterable[Member]) -> Iterator[Member]:
-    """Notes each file's content now. A release is one moment of the folder: what changes later is not in it."""
-    for member in members:
-        if not isinstance(member.content, Path):
-            yield member
-            continue
-        with suppress(FileNotFoundError), member.content.open("rb", buffering=0) as file:
-            size = os.fstat(file.fileno()).st_size
-            yield Member(member.name, member.content if size > IN_MEMORY else file.read(), member.executable, size=size)
+def _first_read(name: str, path: str) -> Member:
+    """Notes the file's content now. A release is one moment of the folder: what changes later is not in it."""
+    with opened(path) as file:
+        status = os.fstat(file.fileno())
+        content = Path(path) if status.st_size > IN_MEMORY else file.read()
+    return Member(name, content, executable(status), size=status.st_size)
 
 
 def read(root: Path, ignore_rules: tuple[Rule, ...]) -> tuple[Member, ...]:
     """Returns every regular file and inner link under `root` that no rule leaves out, sorted."""
-    return _read(root, lambda path, name, is_folder: ignored(ignore_rules, name, is_folder))
+    members = []
+    for name, entry in _files(root, partial(ignored, ignore_rules)):
+        path = Path(entry.path)
+        with suppress(FileNotFoundError):
+            members.append(
+                _link(root, path, name) if entry.is_symlink() else Member(name, path, executable(path.stat()))
+            )
+    return tuple(members)
 
 
-def _read(root: Path, skip: Skip) -> tuple[Member, ...]:
-    """Returns the folder's files, sorted by name. Raises if the folder is missing or has too many files."""
+def _files(root: Path, skip: Skip) -> list[tuple[str, Entry]]:
+    """Returns the folder's files and links with their names, sorted. Raises if it is missing or has too many files."""
     if not root.is_dir():
         raise UserError(str(root), "there is no such folder", "set path in colonnade.toml to the app's folder")
     _limit_files(root, skip)
-    return tuple(sorted(_walk(root, skip), key=lambda member: member.name))
+    named = ((prefix + entry.name, entry) for prefix, files in _folders(root, skip) for entry in files)
+    usable = ((name, entry) for name, entry in named if entry.is_symlink() or entry.is_file())
+    return sorted((name, entry) for name, entry in usable if not _is_skipped(name, entry, skip))
 
 
 def _limit_files(root: Path, skip: Skip) -> None:
@@ -105,51 +120,35 @@ def _limit_files(root: Path, skip: Skip) -> None:
     A folder's first file stands for all in a rule such as `logs/*`.
     """
     counts = Counter[str]()
-    for folder, prefix, files in _folders(root, skip):
-        with suppress(FileNotFoundError):
-            if files and not _is_skipped(folder / files[0].name, prefix + files[0].name, files[0], skip):
-                counts[prefix.partition("/")[0] or "."] += len(files)
+    for prefix, files in _folders(root, skip):
+        if files and not _is_skipped(prefix + files[0].name, files[0], skip):
+            counts[prefix.partition("/")[0] or "."] += len(files)
         if counts.total() > MOST_FILES:
             hint = f"name what the app does not need in .colonnadeignore; most are in {counts.most_common(1)[0][0]}/"
             raise UserError(str(root), f"too many files: expected at most {MOST_FILES:,}", hint)
 
 
-def _folders(root: Path, skip: Skip) -> Iterator[tuple[Path, str, list[os.DirEntry[str]]]]:
-    """Yields each folder that is not left out, the beginning of the names in it, and its files and links.
+def _folders(root: Path, skip: Skip) -> Iterator[tuple[str, list[Entry]]]:
+    """Yields for each folder that is not left out the beginning of the names in it, and its files and links.
 
-    An entry knows its type, and a name is joined as text: `stat` and `relative_to` would take most of a build's time.
+    An entry knows its type, and a name is joined as text: `stat` and `Path` would take most of a build's time.
     """
-    waiting = [(root, "")]
+    waiting = [""]
     while waiting:
-        folder, prefix = waiting.pop()
-        files = []
+        prefix, files = waiting.pop(), []
         # As in os.walk, a folder that is gone or cannot be listed has no files.
-        with suppress(OSError), os.scandir(folder) as listing:
+        with suppress(OSError), os.scandir(root / prefix) as listing:
             files = list(listing)
         for entry in (entry for entry in files if entry.is_dir(follow_symlinks=False)):
-            if not _is_skipped(folder / entry.name, prefix + entry.name, entry, skip):
-                waiting.append((folder / entry.name, f"{prefix}{entry.name}/"))
-        yield folder, prefix, [entry for entry in files if not entry.is_dir(follow_symlinks=False)]
+            if not _is_skipped(prefix + entry.name, entry, skip):
+                waiting.append(f"{prefix}{entry.name}/")
+        yield prefix, [entry for entry in files if not entry.is_dir(follow_symlinks=False)]
 
 
-def _walk(root: Path, skip: Skip) -> Iterator[Member]:
-    for folder, prefix, files in _folders(root, skip):
-        for entry in files:
-            path, name = folder / entry.name, prefix + entry.name
-            # An editor's backup may be gone since the folder was listed.
-            with suppress(FileNotFoundError):
-                if _is_skipped(path, name, entry, skip):
-                    continue
-                if entry.is_symlink():
-                    yield _link(root, path, name)
-                elif entry.is_file():
-                    yield Member(name, path, executable(path))
-
-
-def _is_skipped(path: Path, name: str, entry: os.DirEntry[str], skip: Skip) -> bool:
+def _is_skipped(name: str, entry: Entry, skip: Skip) -> bool:
     """Returns whether the path is left out. A virtual environment always is: its links would lead out of the tree."""
-    is_folder = path.is_dir() if entry.is_symlink() else entry.is_dir()
-    return is_own(entry.name) or (is_folder and is_environment(path)) or skip(path, name, is_folder)
+    is_folder = Path(entry).is_dir() if entry.is_symlink() else entry.is_dir()
+    return is_own(entry.name) or (is_folder and is_environment(Path(entry))) or skip(name, is_folder)
 
 
 def _link(root: Path, path: Path, name: str) -> Member:

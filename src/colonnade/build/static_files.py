@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path, PurePosixPath
 
-from colonnade.build.archive import Member, compress, stamp
+from colonnade.build.archive import Member, compress, digest, stamp
 from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.bundled_files import keeps_bundled_files, kept_names
@@ -95,4 +95,4 @@ def _variants(members: tuple[Member, ...]) -> Iterator[Member]:
             data = member.read()
             packed = compress(data)
             if len(packed) < len(data) and f"{member.name}.gz" not in names:
-                yield Member(f"{member.name}.gz", packed, mtime=stamp(data))
+                yield Member(f"{member.name}.gz", packed, mtime=stamp(digest(data)))

@@ -38,9 +38,9 @@ def test_a_large_file_that_was_rewritten_is_named(bench: Bench) -> None:
 def test_a_file_that_is_gone_since_the_folder_was_listed(bench: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
     bench.write(backup="x")
 
-    def vanishing(path: object, is_folder: bool) -> bool:
+    def vanishing(name: str) -> bool:
         (bench.folder / "backup").unlink(missing_ok=True)
         return False
 
-    monkeypatch.setattr("colonnade.build.source_tree.is_private", vanishing)
+    monkeypatch.setattr("colonnade.build.source_tree.has_private_name", vanishing)
     assert "backup" not in [member.name for member in read_source(bench.folder).members]

@@ -46,8 +46,8 @@ Entries = Sequence[Entry]
 
 def lacking(folder: str, layers: Mapping[str, Entries]) -> dict[str, list[str]]:
     """Returns for each layer the keys of the files that no other layer has."""
-    blobs = files_by_key(folder)
     sizes = {name: {entry[1]: entry[5] for entry in entries if is_file(entry)} for name, entries in layers.items()}
+    blobs = files_by_key(folder, {key for files in sizes.values() for key in files})
     missing = {name: sorted(key for key in files if key not in blobs) for name, files in sizes.items()}
     needed = GROWTH * sum(sizes[name][key] for name, keys in missing.items() for key in keys)
     free = free_bytes(folder)
@@ -61,14 +61,14 @@ def is_file(entry: Entry) -> bool:
     return entry[4] is None and entry[1] != FOLDER
 
 
-def files_by_key(folder: str) -> dict[str, str]:
-    """Returns the path of a file in any layer for each key that the server has."""
-    blobs = {}
+def files_by_key(folder: str, keys: set[str]) -> dict[str, str]:
+    """Returns the path of a file in any layer for each of these keys that the server has."""
+    blobs: dict[str, str] = {}
     for name in os.listdir(folder):
-        if name.endswith(".json"):
+        if name.endswith(".json") and (wanted := keys - blobs.keys()):
             with open(f"{folder}/{name}") as file:
-                for key, path in json.load(file).items():
-                    blobs[key] = f"{folder}/{name[:-5]}/{path}"
+                index = json.load(file)
+            blobs |= {key: f"{folder}/{name[:-5]}/{index[key]}" for key in wanted if key in index}
     return blobs
 
 
@@ -83,7 +83,8 @@ def fill(folder: str, name: str, entries: Entries, group: str | None, kind: str 
     shutil.rmtree(part, ignore_errors=True)
     try:
         os.mkdir(part, 0o700)
-        sources = {**files_by_key(folder), **unpack_files(f"{part}/{BLOBS}")}
+        sources = unpack_files(f"{part}/{BLOBS}")
+        sources |= files_by_key(folder, {entry[1] for entry in entries if is_file(entry)} - sources.keys())
         grow(part, entries, sources)
         place = part if kind == PYTHON else f"{folder}/{python}"
         interpreter = interpreter_in(place, group) if python and group else None
@@ -231,7 +232,7 @@ def write_index(path: str, index: dict[str, str]) -> None:
     """Writes a layer's index. Its flush also commits the names of all files before it."""
     with open(path, "w") as file:
         os.fchmod(file.fileno(), 0o600)
-        json.dump(index, file)
+        file.write(json.dumps(index))
         file.flush()
         os.fsync(file.fileno())
 
