@@ -54,6 +54,27 @@ def test_a_replica_gives_large_objects_views_and_sequences(session, databases, t
     assert not from_primary(session)
 
 
+def test_several_sessions_load_an_archive_whole_or_not_at_all(session, databases, tmp_path):
+    more = """CREATE TABLE "drop" AS SELECT id FROM users; ALTER TABLE "drop" ADD FOREIGN KEY (id) REFERENCES users;
+        CREATE MATERIALIZED VIEW by_key AS SELECT id, email FROM users GROUP BY id; CREATE INDEX found ON by_key (id);
+        COMMENT ON INDEX found IS 'kept'; CREATE POLICY few ON "drop" USING (id < 3);
+        ALTER TABLE "drop" ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY"""
+    trigger = """CREATE FUNCTION watch() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN END';
+        CREATE EVENT TRIGGER watch ON sql_drop EXECUTE FUNCTION watch()"""
+    databases.primary.sql(USERS + more, user="web")
+    databases.primary.sql(trigger)
+    export_and_import(session, tmp_path)
+    dump = tmp_path / "dump"
+    dump.write_bytes(dump.read_bytes()[:-200])
+    with pytest.raises(UserError, match="could not be loaded; nothing was changed"):
+        asyncio.run(import_export.import_database(session, APP, source_of(str(dump)), yes=True))
+    question = """SELECT count(*), (SELECT count(*) FROM by_key), obj_description('found'::regclass),
+        (SELECT convalidated FROM pg_constraint WHERE contype = 'f') FROM "drop\""""
+    assert databases.primary.sql(question, user="web") == "2|500|kept|t"
+    assert any(line.endswith(": event triggers") for line in session.logged)
+    assert not databases.primary.shell("find ~postgres -maxdepth 1 -name 'import.*'")
+
+
 def test_an_import_gives_no_id_out_twice_and_opens_nothing(session, databases, tmp_path):
     closed = """CREATE FUNCTION pay() RETURNS int SECURITY DEFINER RETURN 1; REVOKE ALL ON FUNCTION pay FROM PUBLIC;
         CREATE FUNCTION price() RETURNS int RETURN 1; ALTER DEFAULT PRIVILEGES REVOKE ALL ON FUNCTIONS FROM PUBLIC"""

@@ -64,7 +64,7 @@ class Import:
                 await carry_sequences(primary, self.app.name, Former.UNRELATED, log)
                 await empty_cache()
                 await database.swap()
-        for kind in _lines(loaded, LEFT_OUT):
+        for kind in dict.fromkeys(_lines(loaded, LEFT_OUT)):
             log(f"warning: left out of {self.source.name}: {kind}")
         if names := ", ".join(dict.fromkeys(NOT_REVOKED.findall(loaded.errors.decode(errors="replace")))):
             log(f"warning: only a superuser can repeat the dump's REVOKE for {names}: colonnade psql --admin")
@@ -148,7 +148,7 @@ def _failure(source: Source, result: Result) -> UserError:
     # Any other dump ends early because pg_dump or pg_restore has failed, and they say why.
     if source.kind == "plain" and (refusals := _lines(result, REFUSED)):
         return UserError(source.name, f"{refusals[0]}; {UNCHANGED}", hint)
-    if "psql:" in detail:
+    if "psql:" in detail or "ERROR:" in detail:
         hint = "correct that in the old database or in the dump, then run the command again"
     return UserError(source.name, f"could not be loaded; {UNCHANGED}", hint, detail=detail)
 

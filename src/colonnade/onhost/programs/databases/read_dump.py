@@ -2,6 +2,7 @@
 
 `read-dump head` prints its extensions and its locale as JSON, and stops at the first row.
 `read-dump filter` prints it without what belongs to the old server. Every line keeps its number.
+`read-dump filter-rest` does so for a later part of a dump.
 
 This is no guard: the dump is loaded by the app's own user, in a psql that refuses meta-commands.
 """
@@ -233,9 +234,8 @@ def unquoted(name: bytes) -> str:
     return (name[1:-1].replace(b'""', b'"') if name.startswith(b'"') else name.lower()).decode(errors="replace")
 
 
-def filtered(lines: Iterable[bytes], missed: set[str]) -> Iterator[bytes]:
-    """Yields the dump as it is restored, and adds to `missed`."""
-    is_empty = True
+def filtered(lines: Iterable[bytes], missed: set[str], *, is_empty: bool = True) -> Iterator[bytes]:
+    """Yields the dump as it is restored, and adds to `missed`. `is_empty` describes the database at first."""
     for statement in Reader(lines).statements():
         text = statement.text
         is_empty = is_empty and not CREATES.match(text)
@@ -284,7 +284,7 @@ def main() -> None:
             print(json.dumps(head(sys.stdin.buffer)))
         else:
             with open(sys.stdout.fileno(), "wb", buffering=1 << 18, closefd=False) as output:
-                output.writelines(filtered(sys.stdin.buffer, missed))
+                output.writelines(filtered(sys.stdin.buffer, missed, is_empty=sys.argv[1] == "filter"))
     except Refused as error:
         sys.exit(f"{REFUSED}{error}")
     sys.stderr.writelines(f"{LEFT_OUT}{kind}\n" for kind in sorted(missed))
