@@ -36,7 +36,9 @@ from colonnade.remote.connection import Remote
 from colonnade.remote.waiting import wait_for_all
 
 LIST_DATABASES = sql_script("operations/standby", "list-databases")
-FINGERPRINT = sql_script("operations/standby", "fingerprint")
+OF_ROWS = sql_script("operations/standby", "fingerprint-rows")
+OF_CATALOG = sql_script("operations/standby", "fingerprint-catalog")
+FINGERPRINT = f"{OF_ROWS}\n{OF_CATALOG}"
 EXTENSION_VERSIONS = "SELECT json_build_array(name, default_version) FROM pg_available_extensions"
 SETTINGS = "SELECT to_json(lower(name)) FROM pg_settings"
 VERSION = "SELECT current_setting('server_version_num')::int / 10000"
@@ -57,16 +59,18 @@ class Listed:
     """They create it empty, with its locale and privileges."""
 
 
-async def convert(servers: SiteServers, name: str, follower: Follower) -> None:
+async def convert(servers: SiteServers, name: str, follower: Follower) -> float:
     """Leaves a database of the site's version running on this server, with all that its follower has replayed.
 
+    Returns the seconds in which the copy replayed the WAL since the follower's last restart point.
     Raises UserError if the new version lacks something, or if the two databases differ afterwards.
     """
     remote = servers.databases.remotes[name]
     conversion = _Conversion(servers, remote, min(MOST_JOBS, servers.layout.size(remote.server).cpus))
     words = [CONVERT, "start", str(follower["timeline"]), str(follower["position"]), *conversion.parameters()]
-    await run_with_progress(remote, shlex.join(words), servers.session.log, "cannot begin the conversion")
+    replay = await run_with_progress(remote, shlex.join(words), servers.session.log, "cannot begin the conversion")
     await conversion.run()
+    return float(replay)
 
 
 @dataclass(frozen=True)
@@ -149,12 +153,19 @@ class _Conversion:
             command = f"{AS_POSTGRES} mkdir -p {dump.folder} && {AS_POSTGRES} {pg_dump}"
             await self.remote.require(command, f"the database {listed.name} cannot be dumped", hint="")
 
-        before = dict(await old.records(FINGERPRINT))
+        async def load() -> None:
+            await new.ask(f"\\include {EXTENSIONS}", extensions=json.dumps(dump.traits.extensions))
+            await _LoadOnServer(new, listed.name, listed.owner, dump, self.servers.session.log, jobs=self.jobs).run()
+            if dump.cron_jobs:
+                await new.ask(CRON_JOBS, jobs=json.dumps(dump.cron_jobs))
+
+        async def sum_rows() -> None:
+            before.update(await old.records(OF_ROWS))
+
+        # The dump changes the catalog, and no row. The load of a large table leaves processors idle.
+        before = dict(await old.records(OF_CATALOG))
         await dump_exactly(old, dump, save)
-        await new.ask(f"\\include {EXTENSIONS}", extensions=json.dumps(dump.traits.extensions))
-        await _LoadOnServer(new, listed.name, listed.owner, dump, self.servers.session.log, jobs=self.jobs).run()
-        if dump.cron_jobs:
-            await new.ask(CRON_JOBS, jobs=json.dumps(dump.cron_jobs))
+        await wait_for_all([load(), sum_rows()])
         if lines := list(differences(before, dict(await new.records(FINGERPRINT)))):
             problem = f"the database {listed.name} differs in {len(lines)} places after its conversion"
             raise UserError(self.servers.site.name, problem, detail="\n".join(lines[:SHOWN]))

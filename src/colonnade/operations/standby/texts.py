@@ -56,6 +56,8 @@ class Converted:
     seconds: float
     room: int
     """Bytes."""
+    replay: float
+    """More seconds, for recent WAL. A planned takeover has written a restart point before its pause."""
 
 
 @dataclass(frozen=True)
@@ -70,13 +72,15 @@ class Rehearsal:
 def after_rehearsal(site: str, rehearsal: Rehearsal) -> Iterator[str]:
     """Yields the result of a rehearsal: each app's start time, and the expected outage of a takeover."""
     outage = DATABASE_SECONDS + sum(rehearsal.starts.values())
+    after_loss = rehearsal.sending + FENCE_SECONDS
     if converted := rehearsal.converted:
         outage += converted.seconds
+        after_loss += converted.replay
         took = f"{converted.seconds:.0f} s, and {format_size(converted.room)} of disk beside the follower"
         yield f"The conversion to PostgreSQL {converted.version} took {took}. It lacks no extension and no setting."
     yield from (f"{app}: answers on the copy after {seconds:.1f} s" for app, seconds in rehearsal.starts.items())
     yield f"{site} can take over. Planned, visitors would get the maintenance page for about {outage:.0f} s."
-    yield f"With --lost it would serve after about {rehearsal.sending + FENCE_SECONDS + outage:.0f} s, plus DNS."
+    yield f"With --lost it would serve after about {after_loss + outage:.0f} s, plus DNS."
     yield f"These estimates include {DATABASE_SECONDS} s to promote the database, which a rehearsal does not measure."
 
 

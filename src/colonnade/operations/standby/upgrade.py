@@ -67,20 +67,22 @@ async def discard_conversion(servers: SiteServers) -> None:
         await servers.databases.require(f"{CONVERT} stop", "an earlier conversion cannot be removed")
 
 
-async def _convert(servers: SiteServers, name: str | None) -> Remote:
-    """Converts on this server, or else on the server that has replayed most. Removes any earlier conversion."""
+async def _convert(servers: SiteServers, name: str | None) -> tuple[Remote, float]:
+    """Converts on this server, or else on the server that has replayed most. Removes any earlier conversion.
+
+    Returns the server, and the seconds of its replay.
+    """
     await discard_conversion(servers)
     followers = await await_any_follower(servers, require_partner(servers.session).name)
     name = name or most_advanced(followers)
     if name not in followers:
         raise UserError(name, "its follower does not answer", LOGS)
-    await convert(servers, name, followers[name])
-    return servers.databases.remotes[name]
+    return servers.databases.remotes[name], await convert(servers, name, followers[name])
 
 
 async def convert_for_takeover(servers: SiteServers, name: str | None = None) -> None:
     """Leaves the converted database on one server, ready to replace its follower's data."""
-    remote = await _convert(servers, name)
+    remote, _ = await _convert(servers, name)
     await remote.require(f"{CONVERT} finish", "the converted database cannot be kept")
     version = servers.layout.postgres.version
     servers.session.log(f"PostgreSQL {version} has the same rows, sequences, privileges and large objects")
@@ -91,9 +93,9 @@ async def converted_copy(servers: SiteServers) -> AsyncIterator[tuple[Remote, Co
     """Runs a converted copy of the database for a rehearsal, during the block."""
     began = perf_counter()
     try:
-        remote = await _convert(servers, None)
-        seconds = perf_counter() - began
+        remote, replay = await _convert(servers, None)
+        seconds = perf_counter() - began - replay
         room = int(await remote.require(f"{CONVERT} size", "cannot measure the conversion"))
-        yield remote, Converted(servers.layout.postgres.version, seconds, room)
+        yield remote, Converted(servers.layout.postgres.version, seconds, room, replay)
     finally:
         await servers.databases.run_on(lambda remote: remote.run(f"{CONVERT} stop"))

@@ -2,6 +2,7 @@
 
 `convert start TIMELINE POSITION NAME=VALUE…` starts a copy of the follower that has the WAL up to this position, and an
 empty database of the site's own version with these parameters. The operator's command fills that database.
+The last line has the seconds of the copy's replay.
 `convert finish` keeps the filled database for `follow promote`. `convert size` prints the bytes that all of it takes,
 and `convert stop` removes it.
 """
@@ -10,6 +11,7 @@ from __future__ import annotations
 
 import os
 import sys
+import time
 
 from colonnade.onhost.lib.commands import call, output
 from colonnade.onhost.lib.copy_size import room_for_conversion
@@ -39,8 +41,9 @@ def main(*words: str) -> None:
                 remove(old, new)
                 # In case the operator's command does not get to its end.
                 new.remove_after(days=2)
-                start_old(old, int(timeline), int(position))
+                replay = start_old(old, int(timeline), int(position))
                 start_new(new, old.limits, dict(parameter.split("=", 1) for parameter in parameters))
+            log(f"{replay:.1f}")
         case ["finish"]:
             new.lock()
             finish(old, new)
@@ -62,8 +65,11 @@ def remove(old: Copy, new: Copy) -> None:
     call("rm", "-rf", CONVERSION_DUMPS)
 
 
-def start_old(copy: Copy, timeline: int, position: int) -> None:
-    """Promotes a copy of the follower's files. The export changes its catalog, and the follower may still be needed."""
+def start_old(copy: Copy, timeline: int, position: int) -> float:
+    """Promotes a copy of the follower's files, and returns the seconds of its replay.
+
+    The export changes the copy's catalog, and the follower may still be needed.
+    """
     copy.require_room(room_for_conversion)
     log("progress: copies the follower's data")
     call("systemctl", "stop", FOLLOWER)
@@ -74,11 +80,14 @@ def start_old(copy: Copy, timeline: int, position: int) -> None:
     os.rename(f"{copy.folder}/standby.signal", f"{copy.folder}/recovery.signal")
     parameters = {**AT_REST, "shared_preload_libraries": copy.settings["preload"]}
     copy.limits = {limit: copy.demanded(limit) for limit in LIMITS}
+    began = time.monotonic()
     # The follower keeps the WAL that it has replayed since its last restart point.
     copy.run_until_promoted(**parameters, restore_command="false", recovery_target_timeline=timeline)
+    replay = time.monotonic() - began
     if (reached := parse_position(copy.ask("SELECT pg_last_wal_replay_lsn()"))) < position:
         sys.exit(f"the copy ends at {format_position(reached)}, and the follower had {format_position(position)}")
     copy.make_room_for_dump(**parameters)
+    return replay
 
 
 def start_new(new: Copy, limits: dict[str, int], parameters: dict[str, str]) -> None:
