@@ -11,7 +11,6 @@ from dataclasses import dataclass
 from difflib import get_close_matches
 from functools import partial
 from pathlib import Path
-from posixpath import basename
 from typing import TYPE_CHECKING
 
 from colonnade.build.archive import Member, executable
@@ -66,7 +65,7 @@ def read_source(root: Path, *excluded: str | None) -> Source:
 
 def check_size(root: Path, *excluded: str | None) -> None:
     """Raises UserError if `read_source` would refuse the folder for its number of files."""
-    _limit_files(root, _left_out(root, rules(root), excluded, set()))
+    _limited_folders(root, _left_out(root, rules(root), excluded, set()))
 
 
 def _left_out(root: Path, ignore_rules: tuple[Rule, ...], excluded: tuple[str | None, ...], private: set[str]) -> Skip:
@@ -77,7 +76,7 @@ def _left_out(root: Path, ignore_rules: tuple[Rule, ...], excluded: tuple[str | 
             return True
         if rule := deciding(ignore_rules, name, is_folder):
             return bool(rule.include)
-        if is_private := is_private_on_disk(root / name) if is_folder else has_private_name(basename(name)):
+        if is_private := is_private_on_disk(root / name) if is_folder else has_private_name(name.rpartition("/")[2]):
             private.add(f"{name}/" if is_folder else name)
         return is_private
 
@@ -108,24 +107,25 @@ def _files(root: Path, skip: Skip) -> list[tuple[str, Entry]]:
     """Returns the folder's files and links with their names, sorted. Raises if it is missing or has too many files."""
     if not root.is_dir():
         raise UserError(str(root), "there is no such folder", "set path in colonnade.toml to the app's folder")
-    _limit_files(root, skip)
-    named = ((prefix + entry.name, entry) for prefix, files in _folders(root, skip) for entry in files)
+    named = ((prefix + entry.name, entry) for prefix, files in _limited_folders(root, skip) for entry in files)
     usable = ((name, entry) for name, entry in named if entry.is_symlink() or entry.is_file())
     return sorted((name, entry) for name, entry in usable if not _is_skipped(name, entry, skip))
 
 
-def _limit_files(root: Path, skip: Skip) -> None:
-    """Refuses a folder with too many files, before any is read.
+def _limited_folders(root: Path, skip: Skip) -> list[tuple[str, list[Entry]]]:
+    """Returns what `_folders` yields. Refuses a folder with too many files, before any is read.
 
     A folder's first file stands for all in a rule such as `logs/*`.
     """
-    counts = Counter[str]()
+    counts, folders = Counter[str](), []
     for prefix, files in _folders(root, skip):
+        folders.append((prefix, files))
         if files and not _is_skipped(prefix + files[0].name, files[0], skip):
             counts[prefix.partition("/")[0] or "."] += len(files)
         if counts.total() > MOST_FILES:
             hint = f"name what the app does not need in .colonnadeignore; most are in {counts.most_common(1)[0][0]}/"
             raise UserError(str(root), f"too many files: expected at most {MOST_FILES:,}", hint)
+    return folders
 
 
 def _folders(root: Path, skip: Skip) -> Iterator[tuple[str, list[Entry]]]:
