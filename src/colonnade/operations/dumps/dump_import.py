@@ -8,6 +8,7 @@ import secrets
 import shlex
 from collections import deque
 from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 
 from colonnade.components.databases.api import LEFT_OUT, READ_DUMP, REFUSED
@@ -18,6 +19,7 @@ from colonnade.errors import UserError
 from colonnade.model.app import App
 from colonnade.model.progress import Log, server_lines, silent
 from colonnade.model.scripts import shell_script
+from colonnade.onhost.lib.sizes import format_size
 from colonnade.operations.dumps.ask_database import old_database, site_database
 from colonnade.operations.dumps.carry_over import carry_sequences
 from colonnade.operations.dumps.dump_files import unpacked
@@ -28,7 +30,7 @@ from colonnade.operations.dumps.sources import AS_SQL, Source, with_variables
 from colonnade.operations.sequences.targets import Former
 from colonnade.remote.connection import Remote, Result
 from colonnade.remote.login import unreachable
-from colonnade.remote.waiting import Count, counting_bytes
+from colonnade.remote.waiting import Count, Waiting, waiting_for
 
 LOCALE = "SELECT datlocale FROM pg_database WHERE datname = :'app' AND datlocprovider = 'i'"
 SIZE = "SELECT pg_database_size(current_database())"
@@ -57,8 +59,8 @@ class Import:
         database = NewDatabase(primary, self.app, self.schemas, self.locale)
         await room.require(self.size)
         async with database.created():
-            with counting_bytes(server_lines(log), self.app.name, "the import") as count:
-                loaded = await room.watch(_read(primary, self.app, self.source, "load", count))
+            with waiting_for(server_lines(log), self.app.name, "the import") as waiting:
+                loaded = await self._load(primary, room, waiting)
                 await room.watch(self._complete(primary, log))
             async with database.app_shut_out():
                 await carry_sequences(primary, self.app.name, Former.UNRELATED, log)
@@ -69,6 +71,19 @@ class Import:
         if names := ", ".join(dict.fromkeys(NOT_REVOKED.findall(loaded.errors.decode(errors="replace")))):
             log(f"warning: only a superuser can repeat the dump's REVOKE for {names}: colonnade psql --admin")
         await database.finish(log)
+
+    async def _load(self, primary: Remote, room: Room, waiting: Waiting) -> Result:
+        """Loads the dump, and shows the bytes that were sent and the size of the new database."""
+        pieces: list[int] = []
+
+        async def report() -> None:
+            sent = f"{format_size(sum(pieces))} sent, " if pieces else ""
+            # The load itself says what has failed.
+            with suppress(UserError):
+                size = int(await site_database(primary, IMPORT_DATABASE).ask(SIZE))
+                waiting.what = f"the import, {sent}{format_size(size)} in the database"
+
+        return await room.watch(_read(primary, self.app, self.source, "load", pieces.append), report)
 
     async def _complete(self, primary: Remote, log: Log) -> None:
         """Masks the loaded database, and warns of tables that behave differently from the others."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Coroutine
+from collections.abc import Awaitable, Callable, Coroutine
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
@@ -45,13 +45,16 @@ class Room:
                 problem = lack if needed else f"has no room for the new database: {format_size(disk[0])} are free"
                 raise UserError(server, f"{problem}; nothing was changed", MORE_ROOM)
 
-    async def watch(self, load: Coroutine[Any, Any, Loaded]) -> Loaded:
-        """Runs the load, and returns its result. Cancels the load and raises UserError when a disk is nearly full."""
+    async def watch(self, load: Coroutine[Any, Any, Loaded], *reports: Callable[[], Awaitable[None]]) -> Loaded:
+        """Runs the load, and returns its result. Cancels the load and raises UserError when a disk is nearly full.
+
+        The reports run at each look at the disks.
+        """
         task = asyncio.create_task(load)
         try:
             while not task.done():
                 await asyncio.wait([task], timeout=INTERVAL)
-                await self.require()
+                await asyncio.gather(self.require(), *(report() for report in reports))
             return task.result()
         finally:
             task.cancel()
