@@ -25,7 +25,7 @@ from colonnade.remote.connection import Remote
 from colonnade.spec.sqlite_files import SUFFIXES, is_sqlite
 
 AT_ONCE = 4
-"""Archives in flight: a small file takes 0.1 s to write, in which others can be written too."""
+"""Archives in flight."""
 BYTES, FILES = 32 << 20, 200
 """Of one archive, unless it is one file. After an interruption no more is sent twice."""
 
@@ -130,16 +130,20 @@ class Transfer:
         done, total = 0, sum(files[name][0] for name in names)
         left = batches(names, files)
 
-        def piece(size: int) -> None:
-            """Adds `size` to the bytes done, and reports the progress."""
-            nonlocal done
-            # tar adds half a kilobyte to each file.
-            done = min(total, done + size)
-            self.on_progress(self.remote.server.name, done, total)
+        def counter(batch: tuple[str, ...]) -> Callable[[int], None]:
+            """Returns a function that adds carried bytes to the progress, up to the size of these files."""
+            rest = sum(files[name][0] for name in batch)
+
+            def piece(size: int) -> None:
+                nonlocal done, rest
+                done, rest = done + min(size, rest), max(0, rest - size)
+                self.on_progress(self.remote.server.name, done, total)
+
+            return piece
 
         async def carry_all(archive: Path) -> None:
             for batch in left:
-                await carry(batch, archive, piece)
+                await carry(batch, archive, counter(batch))
 
         with TemporaryDirectory(prefix="colonnade-") as scratch:
             archives = [Path(scratch, f"{number}.tar") for number in range(AT_ONCE)]
