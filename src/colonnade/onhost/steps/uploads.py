@@ -12,16 +12,13 @@ import stat
 import sys
 import tarfile
 from collections.abc import Iterator, Sequence
-from io import BytesIO
-from typing import IO, NoReturn, TypedDict, cast
+from typing import NoReturn, TypedDict
 
 from colonnade.onhost.lib.answers import Failed
 from colonnade.onhost.lib.files import NEW
 from colonnade.onhost.lib.users import acting_as
 
 PIECE = 1 << 20
-# A small file waits 0.1 s for JuiceFS, in which others can be written too.
-WRITERS = 4
 # JuiceFS shows these at the top of each mount. No visitor has uploaded them.
 RESERVED = frozenset((".accesslog", ".config", ".control", ".stats", ".trash"))
 
@@ -78,31 +75,15 @@ def fail(error: OSError) -> None:
 
 def receive_uploads(folder: str, user: str) -> None:
     """Unpacks the tar on standard input. Each file is written atomically, so a second run can send the others."""
-    # Here, not above: the other steps would load it too.
-    from concurrent.futures import ThreadPoolExecutor
-
-    with (
-        as_app(user),
-        tarfile.open(fileobj=sys.stdin.buffer, mode="r|") as archive,
-        ThreadPoolExecutor(WRITERS) as pool,
-    ):
-        writes = []
+    with as_app(user), tarfile.open(fileobj=sys.stdin.buffer, mode="r|") as archive:
         for member in archive:
-            path, content = os.path.join(folder, member.name), cast(IO[bytes], archive.extractfile(member))
+            path = os.path.join(folder, member.name)
             os.makedirs(os.path.dirname(path), exist_ok=True)
-            if member.size > PIECE:
-                _write(path, content, member.mtime)
-            else:
-                writes.append(pool.submit(_write, path, BytesIO(content.read()), member.mtime))
-        for write in writes:
-            write.result()
-
-
-def _write(path: str, content: IO[bytes], changed: float) -> None:
-    with open(path + NEW, "wb") as target:
-        shutil.copyfileobj(content, target, PIECE)
-    os.utime(path + NEW, (changed, changed))
-    os.replace(path + NEW, path)
+            beside = path + NEW
+            with open(beside, "wb") as target:
+                shutil.copyfileobj(archive.extractfile(member), target, PIECE)  # type: ignore[arg-type]
+            os.utime(beside, (member.mtime, member.mtime))
+            os.replace(beside, path)
 
 
 def send_uploads(folder: str, user: str, names: Sequence[str]) -> NoReturn:

@@ -25,7 +25,7 @@ from colonnade.remote.connection import Remote
 from colonnade.spec.sqlite_files import SUFFIXES, is_sqlite
 
 AT_ONCE = 4
-"""Archives in flight."""
+"""Archives in flight. More writers do not make an import of small files faster."""
 BYTES, FILES = 32 << 20, 200
 """Of one archive, unless it is one file. After an interruption no more is sent twice."""
 
