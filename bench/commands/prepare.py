@@ -23,15 +23,6 @@ AS_POSTGRES = "cd /var/lib/postgresql; runuser -u postgres --"
 COLLEAGUE = str(x25519.Identity.generate().to_public())
 OLD_URL = "postgresql://old:old@127.0.0.1:5599/postgres?sslmode=disable"
 OLD_PROGRAMS = f"{AS_POSTGRES} /usr/lib/postgresql/17/bin"
-RECEIVER = """
-import http.server
-class Accept(http.server.BaseHTTPRequestHandler):
-    def do_POST(self):
-        self.rfile.read(int(self.headers["content-length"]))
-        self.send_response(200)
-        self.end_headers()
-http.server.HTTPServer(("127.0.0.1", 9555), Accept).serve_forever()
-"""
 PARSE = """
 import ast, pathlib, time
 began = time.perf_counter()
@@ -162,10 +153,6 @@ def colleague(site: Site) -> None:
     key = (site.folder / "anna.pub").read_text().strip()
     _append(site, f'[operators]\nanna = {{ ssh_key = "{key}", secrets_key = "{COLLEAGUE}" }}\n')
     site.do("apply -e lab --yes")
-
-
-def alert_receiver(site: Site) -> None:
-    site.once("receiver", lambda site: site.on_server(f"systemd-run -q python3 -c {shlex.quote(RECEIVER)}"))
 
 
 def rows(site: Site) -> None:

@@ -41,6 +41,15 @@ watch = 0
 ONE_SERVER = """alerts.webhook = "http://127.0.0.1:9555/"
 servers.all.a = { address = "203.0.113.11", memory = "8G" }
 """
+RECEIVER = """
+import http.server
+class Accept(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.rfile.read(int(self.headers["content-length"]))
+        self.send_response(200)
+        self.end_headers()
+http.server.HTTPServer(("127.0.0.1", 9555), Accept).serve_forever()
+"""
 BUCKET = """backups = { bucket = "backups", endpoint = "s3.example.com", access_key = "S3_ID", secret_key = "S3_KEY" }
 servers.all.a = { address = "203.0.113.11", memory = "8G" }
 """
@@ -138,6 +147,9 @@ class Site:
             self.do(f"secrets set {name} -e lab", "test")
         if (done := run(*self._environment, *LARGE_DISKS, "lab", "up", folder=self.folder)).code:
             raise Failed(f"lab up: {done.errors[-600:]}")
+        if self.kind == "one":
+            # Alerts that cannot be sent would make the site unhealthy.
+            self.on_server(f"systemd-run -q python3 -c {shlex.quote(RECEIVER)}")
 
     def stop(self) -> None:
         if self.kind != "local":
