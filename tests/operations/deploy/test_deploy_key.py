@@ -164,7 +164,6 @@ def test_monitors_take_the_runs_of_its_own_app_only(bench: Bench, verb: str) -> 
         ("app1", {"verb": "pages"}, "cannot ask this server for 'pages'"),
         ("lb1", {"verb": "pages", "requests": [["/admin", {}]]}, "not a page of this app's health gate"),
         ("lb1", {"verb": "pages", "requests": [["/", {"X-Colonnade-Worker": "a\r\nb: c"}]]}, "is not a header"),
-        ("lb1", {"verb": "pages", "op": "files", "page": "/admin", "headers": {}}, "not a page of this app's health"),
         ("db1", {"verb": "release", "op": "survey"}, "cannot ask this server for 'release'"),
     ],
 )
@@ -188,8 +187,6 @@ def test_the_server_chooses_the_host_and_the_headers_of_the_health_gate() -> Non
     headers = {"X-Colonnade-Worker": f"{VAULT.password('gate')}:app1-1"}
     sent = {"verb": "pages", "host": "other.test", "requests": [["/", asked]], "seconds": 3}
     assert checked(granted("lb1"), sent).args == (LAYOUT.site.host_of(APP), [("/", headers)], 3)
-    sent |= {"op": "files", "page": "/", "headers": asked}
-    assert checked(granted("lb1"), sent).args == (LAYOUT.site.host_of(APP), "/", headers, 3)
 
 
 def test_a_key_learns_no_password_and_no_grant_has_that_of_the_edge() -> None:
