@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import hashlib
 import os
 import shutil
 import tempfile
@@ -12,7 +11,7 @@ from pathlib import Path
 
 from platformdirs import user_cache_path
 
-from colonnade.build.archive import Member
+from colonnade.build.archive import Member, digest
 
 
 def default_cache() -> Path:
@@ -43,4 +42,4 @@ def link_or_copy(source: str, target: str) -> None:
 
 def digests(members: Iterable[Member]) -> list[tuple[str, bool, str]]:
     """Returns for each file its name, whether it is executable, and its SHA-256."""
-    return [(m.name, m.executable, hashlib.sha256(m.read()).hexdigest()) for m in members]
+    return [(m.name, m.executable, digest(m.read())) for m in members]
