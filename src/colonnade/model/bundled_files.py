@@ -18,7 +18,7 @@ HASHED_NAME = (
 """Such a name identifies the file, in whichever folder and at whichever URL."""
 ONLY_HASHED = "(?:_next/static|_app/immutable|_nuxt|_astro)/"
 """Folders in URLs whose files never change, whatever their names."""
-URL = rf"/(?P<bundled>{HASHED_NAME}|(?!(?:.*/)?{HASHED_NAME}$)(?:{ONLY_HASHED}|assets/).+{SUFFIX})$"
+URL = rf"/(?P<bundled>{HASHED_NAME}|(?:{ONLY_HASHED}|assets/)(?!(?:.*/)?{HASHED_NAME}$).+{SUFFIX})$"
 """A regular expression whose group is that end. An app may have any base path before it."""
 
 OUTPUTS = (
@@ -55,7 +55,7 @@ def _known_url(path: str) -> str:
 
 
 def _public_name(path: str, folders_of_pages: Collection[str]) -> str:
-    """Returns the file's name if its folder is for browsers, or nothing. The innermost telling folder name decides."""
-    telling = [name for name in path.split("/") if name in FOR_BROWSERS or name in FOR_SERVERS]
-    is_public = telling[-1] in FOR_BROWSERS if telling else dirname(path) in folders_of_pages
+    """Returns the file's name if its folder is for browsers, or nothing. The innermost known folder name decides."""
+    known = [name for name in path.split("/") if name in FOR_BROWSERS or name in FOR_SERVERS]
+    is_public = known[-1] in FOR_BROWSERS if known else dirname(path) in folders_of_pages
     return basename(path) if is_public and not PACKAGES.search(path) else ""
