@@ -197,6 +197,11 @@ AREAS = {
         "*/developer */removed_developers remote/own_keys onhost/steps/live_command "
         "onhost/programs/deploy_keys/deploy_key",
     ),
+    "direct": Area(
+        Cost(15, 4.0),
+        _in("lab/sessions", "direct"),
+        "components/shared/postgres/direct components/local_proxy/*steer components/databases/*revoked",
+    ),
     "disasters": Area(
         Cost(17, 2.8),
         _in("lab/disasters", "recover"),

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import aiohttp
 
+from bench import pgbench
 from bench.command import colonnade
 from bench.lab_site import await_serving, primary_of
 from bench.real_page import turns
@@ -84,6 +85,7 @@ def measure(session: Session) -> Iterator[Row]:
     yield from comparison_rows("Django", result := _compare(session, site, rival))
     ours, theirs = (usage.percent / result.servers for usage in asyncio.run(turns.usage_at_rest(site, rival)))
     yield Row("  at rest, % of one core on each server", f"{ours:.1f} against {theirs:.1f}")
+    yield from pgbench.compared(path)
     # A hit ends in the load balancer, so further servers change nothing.
     if result.servers == 1:
         before = path.read_text()

@@ -98,15 +98,16 @@ def test_a_migration_and_a_trial_get_the_port_of_the_cache_in_place_of_its_socke
     assert dict(environment(layout, app, has_socket=False))["CACHE"] == workers["REDIS_URL"]
 
 
-@pytest.mark.parametrize("reference", ["${DATABASE_SOCKET_HOST}", "${REDIS_SOCKET_URL}"])
+@pytest.mark.parametrize("reference", ["${DATABASE_SOCKET_HOST}", "${REDIS_SOCKET_URL}", "${DATABASE_DIRECT_URL}"])
 def test_an_image_sees_the_sockets_but_not_in_a_rehearsal(reference):
     (app,) = laid_out(env=(("ADDRESS", reference),)).site.apps
     app = replace(app, image=ContainerImage(dockerfile="Dockerfile"))
     assert MOUNT_SOCKETS in unit_properties(app, "current")
     assert MOUNT_SOCKETS not in unit_properties(replace(app, env=()), "current")
-    assert [line for line in confined(app, "new") if "pgbouncer" in line or "endpoints" in line] == [
+    assert [line for line in confined(app, "new") if re.search("pgbouncer|endpoints|postgresql", line)] == [
         "InaccessiblePaths=-/run/pgbouncer",
         "InaccessiblePaths=-/run/colonnade-endpoints",
+        "InaccessiblePaths=-/run/postgresql",
     ]
 
 

@@ -9,7 +9,7 @@ import pytest
 
 from colonnade.components.shared.concurrency import kept_connections
 from colonnade.components.shared.postgres.connections import budgets
-from colonnade.onhost.programs.app.colonnade_connections import IdleConnections
+from colonnade.onhost.programs.app.colonnade_connections import LAST_HOST, IdleConnections
 from tests.sites import design_of, example
 
 
@@ -25,7 +25,7 @@ class Connections(dict):
 
 def wrapper(**changes):
     usual = {"connection": "open", "vendor": "postgresql", "in_atomic_block": False, "allow_thread_sharing": False}
-    return MagicMock(**usual | changes)
+    return MagicMock(**usual | {"settings_dict": {"HOST": LAST_HOST}} | changes)
 
 
 def test_the_next_request_gets_the_kept_connection_and_a_further_connection_is_closed():
@@ -46,6 +46,14 @@ def test_only_an_open_connection_to_postgresql_without_a_transaction_leaves_its_
     before = connections["default"]
     IdleConnections(connections, 1).take_back()
     assert connections["default"] is before
+
+
+@pytest.mark.parametrize(("host", "is_closed"), [("direct.db.trio.internal", False), (LAST_HOST, True)])
+def test_a_connection_that_the_proxy_has_held_returns_to_the_direct_path(host, is_closed):
+    hosts = {"HOST": f"direct.db.trio.internal,{LAST_HOST}"}
+    used = wrapper(settings_dict=hosts, connection=MagicMock(closed=False, info=MagicMock(host=host)))
+    IdleConnections(Connections(default=used), 1).take_back()
+    assert used.close.called == is_closed
 
 
 def with_app(**keys):

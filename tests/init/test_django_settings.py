@@ -1,14 +1,21 @@
 """The settings that `init` writes, in a real Django on loopback."""
 
 import http.client
+import os
+import runpy
 import subprocess
+import sys
 from contextlib import closing, contextmanager
+from dataclasses import replace
+from types import SimpleNamespace
 
 import pytest
 import uv
 
 from colonnade.components.app.environment import environment
+from colonnade.components.shared.postgres.clients import Client
 from colonnade.design import lay_out
+from colonnade.init.python.django_settings import TEXT
 from colonnade.spec import load
 from tests.init.projects import django, initialised
 from tests.sites import VAULT
@@ -92,3 +99,26 @@ def assert_django_works(site, log):
 def test_django_works_as_generated(tmp_path, logging):
     site = site_with_three_hosts(tmp_path, SETTINGS + logging)
     assert_django_works(site, tmp_path / "log")
+
+
+@pytest.mark.parametrize(
+    ("client", "own_variables", "port"),
+    [
+        (None, (), "5432,6433"),
+        (Client.SESSIONS, (), "6433"),
+        (Client.MIGRATIONS, (), "6434"),
+        (None, (("DATABASE_SOCKET_HOST", "db.example.org"),), "6433"),
+        (None, (("DATABASE_NAME", "web_replica"),), "6433"),
+    ],
+)
+def test_only_workers_on_the_sites_primary_take_the_direct_path(tmp_path, monkeypatch, client, own_variables, port):
+    site = site_with_three_hosts(tmp_path, SETTINGS)
+    app = replace(site.apps[0], env=(*site.apps[0].env, *own_variables))
+    monkeypatch.setattr(os, "environ", dict(environment(lay_out(replace(site, apps=(app,)), VAULT, {}), app, client)))
+    own = {"default": {"ENGINE": "postgresql", "OPTIONS": {"sslmode": "require", "options": "-c jit=off"}}}
+    monkeypatch.setitem(sys.modules, "own", SimpleNamespace(__all__=["DATABASES"], DATABASES=own))
+    blanks = dict.fromkeys(("own_key", "static", "static_url", "engine"), "")
+    (tmp_path / "site.py").write_text(TEXT.format(settings="own", other_engines="()", **blanks))
+    database = runpy.run_path(str(tmp_path / "site.py"))["DATABASES"]["default"]
+    assert (database["PORT"], database["OPTIONS"]["options"]) == (port, "-c jit=off")
+    assert ("target_session_attrs" in database["OPTIONS"]) == ("," in port)

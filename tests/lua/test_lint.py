@@ -10,7 +10,8 @@ from tests.sites import ROOT
 
 pytestmark = pytest.mark.lab
 READS = "consistent"
-SITE = running_server.SITE + 'apps.shop = { path = ".", wsgi = "shop:app", prefix = "/shop" }'
+SHOP = 'apps.shop = { path = ".", wsgi = "shop:app", prefix = "/shop", env.DIRECT = "${DATABASE_DIRECT_URL}" }'
+SITE = running_server.SITE + SHOP
 
 
 def test_luacheck_finds_nothing(design, tmp_path):

@@ -19,7 +19,9 @@ from starlette.routing import Route
 
 QUERIES = json.loads(Path(__file__).with_name("queries.json").read_text())
 OPTIONS = {"autocommit": True, "cursor_factory": AsyncRawCursor}
-pool = AsyncConnectionPool(os.environ["DATABASE_URL"], kwargs=OPTIONS, open=False)
+# The rivals have only the second variable.
+URL = os.environ.get("DATABASE_DIRECT_URL") or os.environ["DATABASE_URL"]
+pool = AsyncConnectionPool(URL, kwargs=OPTIONS, open=False)
 cache = Redis.from_url(os.environ["REDIS_URL"])
 
 

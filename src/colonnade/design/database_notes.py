@@ -14,7 +14,7 @@ from colonnade.model.vault import Vault
 
 URL = "DATABASE_URL"
 OWN_DATABASE = re.compile(
-    r"(?<!\$)\$\{DATABASE_(URL|SESSION_URL|REPLICA_URL|HOST|SOCKET_HOST|PORT)\}"
+    r"(?<!\$)\$\{DATABASE_(URL|DIRECT_URL|SESSION_URL|REPLICA_URL|HOST|SOCKET_HOST|PORT)\}"
     rf"|\b(127\.0\.0\.1|localhost):({'|'.join(map(str, PORTS.values()))})\b"
 )
 

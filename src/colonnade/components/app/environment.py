@@ -8,6 +8,8 @@ from types import MappingProxyType
 
 from colonnade.components.shared.cache_socket import cache_socket
 from colonnade.components.shared.postgres.clients import PORTS, RUNS_POOL, SOCKET_FOLDERS, Client
+from colonnade.components.shared.postgres.direct import VARIABLE as DIRECT
+from colonnade.components.shared.postgres.direct import direct_url, is_direct
 from colonnade.components.shared.rendering import render
 from colonnade.components.uploads.api import uploads_mount
 from colonnade.errors import UserError
@@ -30,6 +32,7 @@ REFERENCES = MappingProxyType(
         "SECRET_KEY_FALLBACKS": "former keys that are still accepted, with commas between them; mostly empty",
         "DATABASE_URL": "the primary",
         "DATABASE_SESSION_URL": "the primary, through a connection that no other client shares",
+        DIRECT: "in place of DATABASE_URL, for clients of libpq: the primary, without the local proxy",
         "DATABASE_REPLICA_URL": "replicas within the lag limit, else the primary",
         "DATABASE_HOST": "parts of DATABASE_URL, for programs that want them one by one",
         "DATABASE_PORT": "",
@@ -68,7 +71,8 @@ def workers_client(app: App) -> Client:
 
 def uses_socket(app: App) -> bool:
     """Return whether one of the app's variables refers to the Unix socket of its database or of its cache."""
-    return any("${DATABASE_SOCKET_HOST}" in value or "${REDIS_SOCKET_URL}" in value for _, value in app.env)
+    references = ("${DATABASE_SOCKET_HOST}", "${REDIS_SOCKET_URL}")
+    return is_direct(app) or any(reference in value for _, value in app.env for reference in references)
 
 
 def values(
@@ -89,6 +93,7 @@ def values(
         "SECRET_KEY_FALLBACKS": passwords["former_keys"],
         "DATABASE_URL": f"postgresql://{database}:{port}/{name}",
         "DATABASE_SESSION_URL": f"postgresql://{database}:{session_port}/{name}",
+        DIRECT: f"postgresql://{database}:{port}/{name}",
         "DATABASE_REPLICA_URL": f"postgresql://{database}:{port}/{name}_replica",
         "DATABASE_HOST": DATABASE_HOST,
         "DATABASE_PORT": str(port),
@@ -135,13 +140,15 @@ def environment(
     The app's values come last and win.
     """
     vault = layout.vault
-    host, client = layout.site.host_of(app), client or workers_client(app)
     passwords = _passwords(vault, app)
     if is_reserve:
         passwords["database_user"] = reserve_of(passwords["database_user"])
     # An image has the sockets' folders mounted only if its variables refer to them.
     has_socket = has_socket and (app.image is None or uses_socket(app))
-    defaults = values(app, host, passwords, client, has_socket=has_socket)
+    defaults = values(app, layout.site.host_of(app), passwords, client or workers_client(app), has_socket=has_socket)
+    # Jobs and commands keep the proxy: they often pass the address on to tools that take only one host.
+    if is_direct(app) and has_socket and client is None:
+        defaults[DIRECT] = direct_url(layout, app)
     secrets = {name: vault.value(name) or "" for name in app.secrets}
     record = [runs_variable(layout, app)] if app.jobs else []
     # Only after a rotation: many programs would take an empty text for a key.

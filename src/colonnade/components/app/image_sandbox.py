@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 from colonnade.components.app.environment import uses_socket
+from colonnade.components.shared.postgres import direct
 from colonnade.components.shared.postgres.clients import SOCKET_FOLDERS
 from colonnade.components.uploads.api import uploads_folder
 from colonnade.model.app import App
@@ -14,7 +15,7 @@ ROOT = "root"
 """The layer of a release that has the image's files."""
 # Every process has an empty one of its own there, below which a release cannot have anything.
 RUNTIME = re.compile(r"^/(?:var/)?run/")
-MOUNT_SOCKETS = f"BindReadOnlyPaths={' '.join(SOCKET_FOLDERS.values())}"
+MOUNT_SOCKETS = f"BindReadOnlyPaths={' '.join(SOCKET_FOLDERS.values())} -{direct.SOCKET_FOLDER}"
 
 
 def image_properties(app: App, release: str) -> tuple[str, ...]:
@@ -34,6 +35,7 @@ def image_properties(app: App, release: str) -> tuple[str, ...]:
         "ProtectHome=read-only",
         *((f"BindPaths={uploads_folder(app)}",) if app.uploads else ()),
         *((MOUNT_SOCKETS,) if uses_socket(app) else ()),
+        *((f"BindReadOnlyPaths=-{direct.certificates_folder(app)}",) if direct.is_direct(app) else ()),
     )
 
 

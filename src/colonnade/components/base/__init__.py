@@ -18,6 +18,7 @@ from colonnade.components.shared.cached_resources import cached_resources
 from colonnade.components.shared.journals import REQUESTS_UNIT, logs_requests, namespaces
 from colonnade.components.shared.kernel_limits import BACKGROUND_SHARE, apps_share
 from colonnade.components.shared.postgres.clients import PRIMARY_PORT, REPLICA_PORT
+from colonnade.components.shared.postgres.direct import host_names
 from colonnade.components.shared.programs import shell_programs
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
@@ -68,13 +69,15 @@ def hosts(layout: Layout, server: Server) -> str:
     # A rented server often has a name that its provider chose.
     if hostname in ("", "localhost") or hostname in site.by_name:
         return common_hosts(layout, local)
-    return render("base", HOSTS, site=site, local=local, server=server, hostname=hostname)
+    return render(
+        "base", HOSTS, site=site, local=local, direct_names=host_names(site), server=server, hostname=hostname
+    )
 
 
 @lru_cache(maxsize=64)
 def common_hosts(layout: Layout, local: tuple[str, ...]) -> str:
     """Returns the text of `/etc/hosts` that all servers with these endpoints share."""
-    return render("base", HOSTS, site=layout.site, local=local, hostname="")
+    return render("base", HOSTS, site=layout.site, local=local, direct_names=host_names(layout.site), hostname="")
 
 
 def text(layout: Layout, path: str) -> str:

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import cache, lru_cache
 
-from colonnade.components.local_proxy import record_watch, relay
+from colonnade.components.local_proxy import record_watch, relay, steering
 from colonnade.components.local_proxy.alerts import alerts
 from colonnade.components.local_proxy.options import LocalProxyOptions
 from colonnade.components.local_proxy.paths import (
@@ -56,6 +56,7 @@ from colonnade.components.shared.postgres.clients import (
     has_own_database,
     pools_certificate,
 )
+from colonnade.components.shared.postgres.direct import apps_on_tls
 from colonnade.components.shared.postgres.paths import SOCKET as POSTGRES_SOCKET
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.sizing import local_proxy_threads, open_files
@@ -198,6 +199,7 @@ def config(
         guard_socket=GUARD_SOCKET,
         root=ROOT,
         has_own_replica=own_replica,
+        steers=app_role and bool(apps_on_tls(site)),
         # Only the proxy of an app server knows the primary.
         has_shares=web_role and app_role and has_shares(site),
         positions=positions(layout) if app_role else (),
@@ -239,8 +241,10 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     make_folders = make_socket_folders(layout.site) if is_app_server else ()
     scripts = tuple(lua_scripts(layout, server))
     yield from common_resources(configuration, certificate_paths, scripts, files, make_folders)
-    # On an app server it belongs to the apps, and rests with them on a standby.
-    if not is_app_server:
+    if is_app_server:
+        yield from steering.resources(layout)
+    else:
+        # On an app server it belongs to the apps, and rests with them on a standby.
         yield from record_watch.resources(layout, server)
 
 

@@ -29,7 +29,9 @@ def digest_of(user: str, password: str) -> str:
 def session_logins(layout: Layout) -> tuple[SessionLogin, ...]:
     unpooled = {app.name for app in layout.site.apps if app.database.pool == "session"}
     return tuple(
-        SessionLogin(app, login.user, digest_of(login.user, login.password), app in unpooled)
+        SessionLogin(app, login.user, digest_of(user, login.password), app in unpooled)
         for app, logins in app_logins(layout).items()
         for login in logins
+        # The direct path has one user for all its hosts, and PostgreSQL knows only the app's name.
+        for user in dict.fromkeys((login.user, app))
     )

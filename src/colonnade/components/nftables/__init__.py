@@ -14,6 +14,7 @@ from colonnade.components.nftables.nat import listeners as nat_listeners
 from colonnade.components.nftables.nat import resources as nat_resources
 from colonnade.components.nftables.options import NftablesOptions
 from colonnade.components.shared.kernel_limits import tracked_connections
+from colonnade.components.shared.postgres.direct import PRIMARY_RULES
 from colonnade.components.shared.rendering import render
 from colonnade.model.component import Component
 from colonnade.model.layout import ANYWHERE, OPERATORS, Layout, Limit, Listener
@@ -112,6 +113,7 @@ def ruleset(
         metadata=by_family(METADATA),
         opened_metadata=opened_metadata(options.hosts),
         apps=applications(layout) if Role.APP in roles else None,
+        primary_rules=PRIMARY_RULES,
         mark=MARK,
         moved_connections=moved,
         moved_mark=MOVED_MARK,

@@ -7,10 +7,11 @@ from functools import lru_cache
 from ipaddress import ip_network
 
 from colonnade.components.nftables.options import NftablesOptions
+from colonnade.components.shared.postgres.direct import apps_on_tls
 from colonnade.model import private_apps
 from colonnade.model.layout import Layout
 from colonnade.model.networks import by_family
-from colonnade.model.site import addresses
+from colonnade.model.site import Role, addresses
 
 # Where clouds hand out credentials and start-up scripts to any process of the server.
 METADATA = (
@@ -52,6 +53,9 @@ class Applications:
     """Every server of the site."""
     listeners: list[tuple[str, tuple[str, ...], str, int]]
     """Daemons that they use themselves: family, addresses, protocol, port."""
+    direct_users: tuple[str, ...]
+    """Those that may reach the primary among `databases`."""
+    databases: Networks
     hosts: Networks | None
     """What `[firewall] hosts` lists; None when it is not set."""
 
@@ -72,6 +76,8 @@ def applications(layout: Layout) -> Applications:
         public=by_family(site.addresses),
         members=by_family(addresses(site.servers)),
         listeners=_listeners(layout),
+        direct_users=tuple(f"app-{app.name}" for app in apps_on_tls(site)),
+        databases=by_family(tuple(server.address for server in layout.with_role(Role.DB))),
         hosts=None if hosts is None else by_family(hosts),
     )
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 
 from colonnade.components.patroni import configuration as conf
 from colonnade.components.patroni import corruption
@@ -17,6 +18,7 @@ from colonnade.components.patroni.probes import PROGRESS, is_unknown, probes, pr
 from colonnade.components.patroni.tools import APPLY_DYNAMIC, FORGET, LAUNCHER, ROOT, cluster_files
 from colonnade.components.pgbackrest.api import backup_servers
 from colonnade.components.shared.managed import for_plan
+from colonnade.components.shared.postgres.direct import host_names
 from colonnade.components.shared.postgres.memory import memory_settings
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.replication import as_primary_sees
@@ -53,7 +55,8 @@ def listen(site: Site, server: Server) -> Iterable[Offer]:
     yield Listener(
         "patroni", "rest", server.name, conf.REST_PORT, allow=readers, metrics="/metrics", clients=conf.CLIENTS
     )
-    yield server_certificate("postgres", site, server, "postgres", role=Role.DB, loopback=True)
+    serving = server_certificate("postgres", site, server, "postgres", role=Role.DB, loopback=True)
+    yield replace(serving, names=(*serving.names, *host_names(site)))
     # What Patroni shows to etcd and to other Patronis, and a replica to the primary. Its paths must stay: Patroni takes
     # those for etcd over only at its start.
     yield server_certificate("patroni", site, server, "postgres", authority=Authority.DATABASE, servers=Authority.ETCD)

@@ -11,6 +11,7 @@ from colonnade.components.pgbouncer.api import ENDPOINTS_USER
 from colonnade.components.shared import timeouts
 from colonnade.components.shared.managed import MANAGED
 from colonnade.components.shared.postgres.clients import GUARD, Client, client_name, has_own_database
+from colonnade.components.shared.postgres.direct import apps_on_socket, apps_on_tls, client_names
 from colonnade.components.shared.postgres.options import PatroniOptions
 from colonnade.components.shared.postgres.paths import IMPORT_DATABASE, SOCKETS
 from colonnade.components.shared.postgres.readers import TUNNEL_ROLE, reading_roles
@@ -235,7 +236,7 @@ def pg_hba(layout: Layout) -> list[str]:
         "local postgres prometheus peer",
         f"local {IMPORT_DATABASE} all peer map=import",
     ]
-    if apps := _apps_on_socket(layout):
+    if apps := _proxied_on_socket(layout):
         lines += [f"local {app} {app},{reserve_of(app)},{TUNNEL_ROLE} peer map=proxy" for app in apps]
         # The question for a password tells wait.lua that the lines above are in effect.
         lines.append("local postgres endpoint-check scram-sha-256")
@@ -272,13 +273,15 @@ def pg_ident(layout: Layout) -> list[str]:
         for role in roles[client]
     ]
     importers = [f"import postgres {app.name}" for app in layout.site.apps]
-    proxy = [f"proxy {ENDPOINTS_USER} {role}" for app in _apps_on_socket(layout) for role in (app, reserve_of(app))]
+    proxy = [f"proxy {ENDPOINTS_USER} {role}" for app in _proxied_on_socket(layout) for role in (app, reserve_of(app))]
     if proxy:
         proxy.append(f"proxy {ENDPOINTS_USER} {TUNNEL_ROLE}")
+    proxy += [f"proxy app-{app.name} {app.name}" for app in apps_on_socket(layout.site)]
+    clients += [f"apps {name} {app.name}" for app in apps_on_tls(layout.site) for name in client_names(layout, app)]
     return ["own postgres replicator", *importers, *proxy, *peers, *clients]
 
 
-def _apps_on_socket(layout: Layout) -> list[str]:
+def _proxied_on_socket(layout: Layout) -> list[str]:
     """Return the apps as which the local proxy may log in on the Unix socket. Its certificates allow it the same."""
     site = layout.site
     is_local = any(has_own_database(site, server) for server in layout.with_role(Role.DB))

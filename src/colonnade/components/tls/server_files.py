@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import lru_cache
 
+from colonnade.components.shared.postgres import direct
 from colonnade.components.tls.alerts import METRIC
 from colonnade.components.tls.authorities import trusted
 from colonnade.components.tls.leaf import end, issue
 from colonnade.model.authority import FOLDER, Authority, trusted_path
 from colonnade.model.layout import Certificate, Layout
 from colonnade.model.resources import Directory, File, Package, Resource
-from colonnade.model.site import Server
+from colonnade.model.site import Role, Server
 from colonnade.onhost.lib.metrics import FOLDER as METRICS
 from colonnade.onhost.lib.metrics import Sample, as_text, path_of
 
@@ -30,6 +31,11 @@ def server_files(layout: Layout, server: Server) -> Iterable[Resource]:
     yield from client_authorities(layout, server)
     for certificate in layout.certificates_on[server.name]:
         yield from files(layout, certificate)
+    # These follow the apps' logins, which a component's `listen` does not know.
+    for app in direct.apps_on_tls(layout.site) if server.has(Role.APP) else ():
+        yield Directory(direct.certificates_folder(app))
+        for certificate in direct.certificates(layout, app, server):
+            yield from files(layout, certificate)
     yield from metrics(layout, server)
 
 

@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path, PurePosixPath
 
 from colonnade.build.app_servers import SITE_SETTINGS
+from colonnade.components.shared.postgres.direct import VARIABLE as DIRECT
 from colonnade.init import questions
 from colonnade.init.declarations import (
     Command,
@@ -124,6 +125,7 @@ def read_for_release(
     source = settings.path_of(project.entry)
     yield from (_with_site_settings(item, module) for item in declared)
     yield Key("variable", SETTINGS, source, f"env.{SETTINGS}", MODULE)
+    yield Key("setting", "DATABASES", source, f"env.{DIRECT}", f"${{{DIRECT}}}")
     kind = "asgi" if project.entry.path.stem == "asgi" else "wsgi"
     if not (web := web_command(declared)) and not started:
         yield Key("process", "web", source, kind, f"{project.entry.name}:application")

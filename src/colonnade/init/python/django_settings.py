@@ -18,6 +18,7 @@ TEXT = '''"""Settings for the site: those of {settings}, and what only the site 
 
 import os
 from pathlib import Path
+from urllib.parse import parse_qsl, urlsplit
 
 from {settings} import *  # noqa: F403
 
@@ -49,7 +50,7 @@ def _use_site_database(database):
         database[key] = os.environ["DATABASE_" + key]
     # A Unix socket costs less processor time than TCP.
     database["HOST"] = os.environ.get("DATABASE_SOCKET_HOST") or database["HOST"]
-    # The app connects to a proxy on its own server, which does the TLS.
+    # The site does the TLS.
     login = ("service", "passfile", "host", "hostaddr", "port", "dbname", "user", "password", "assume_role")
     for option in list(database.get("OPTIONS", ())):
         if option.startswith(("ssl", "gss", "channel_binding")) or option in login:
@@ -59,6 +60,16 @@ def _use_site_database(database):
     # With pool = "transaction" each transaction gets another connection, which lacks the cursors of the last.
     if f":{{database['PORT']}}/" not in os.environ["DATABASE_SESSION_URL"]:
         database["DISABLE_SERVER_SIDE_CURSORS"] = True
+    _use_direct_path(database)
+
+
+def _use_direct_path(database):
+    """Let the queries of workers skip the proxy, unless a variable has led the entry to another database."""
+    url = urlsplit(os.environ.get("DATABASE_DIRECT_URL", ""))
+    options = dict(parse_qsl(url.query))
+    if options.get("host", "").endswith("," + database["HOST"]) and url.path == "/" + database["NAME"]:
+        database.update({{key: options.pop(key.lower()) for key in ("HOST", "PORT", "USER", "PASSWORD")}})
+        database["OPTIONS"] = {{**database.get("OPTIONS", {{}}), **options}}
 
 
 def _address(database):

@@ -12,6 +12,7 @@ from colonnade.components.app.api import MOUNT_SOCKETS, release_command, unit_pr
 from colonnade.components.local_proxy.api import LOGIN_LUA, USER
 from colonnade.components.pgbackrest.api import REHEARSAL_PORT, REHEARSAL_SOCKETS
 from colonnade.components.shared.postgres.clients import PORTS, SOCKET_FOLDERS, Client
+from colonnade.components.shared.postgres.direct import SOCKET_FOLDER
 from colonnade.components.shared.postgres.paths import AS_POSTGRES
 from colonnade.components.shared.postgres.psql import PSQL, with_values
 from colonnade.errors import UserError
@@ -77,7 +78,7 @@ def confined(app: App, release: str) -> tuple[str, ...]:
         *(f"{READ_ONLY.get(name, name)}={value}" for name, _, value in live),
         f"NetworkNamespacePath=/run/netns/{PROXY}",
         # A network namespace does not hide a socket in a folder, and these sockets lead to the live database.
-        *(f"InaccessiblePaths=-{folder}" for folder in SOCKET_FOLDERS.values()),
+        *(f"InaccessiblePaths=-{folder}" for folder in (*SOCKET_FOLDERS.values(), SOCKET_FOLDER)),
     )
 
 

@@ -16,6 +16,8 @@ from queue import Empty, Full, LifoQueue
 from typing import Any
 
 VARIABLE = "COLONNADE_KEPT_CONNECTIONS"
+LAST_HOST = "/run/colonnade-endpoints"
+"""Of the direct path: the local proxy."""
 
 
 class IdleConnections:
@@ -44,10 +46,20 @@ class IdleConnections:
             del self.connections[alias]
             if not wrapper.allow_thread_sharing:
                 wrapper.inc_thread_sharing()
+            if is_held(wrapper):
+                wrapper.close()
+                continue
             try:
                 idle.put_nowait(wrapper)
             except Full:
                 wrapper.close()
+
+
+def is_held(wrapper: Any) -> bool:
+    """Returns whether a connection of the direct path goes through the proxy, which has held it during a failover."""
+    if not wrapper.settings_dict["HOST"].endswith(f",{LAST_HOST}"):
+        return False
+    return bool(wrapper.connection.closed or wrapper.connection.info.host == LAST_HOST)
 
 
 def bound_kept_connections() -> None:
