@@ -200,7 +200,7 @@ AREAS = {
     "direct": Area(
         Cost(15, 4.0),
         _in("lab/sessions", "direct"),
-        "components/shared/postgres/direct components/local_proxy/*steer components/databases/*revoked",
+        "components/shared/postgres/direct components/local_proxy/*steer",
     ),
     "disasters": Area(
         Cost(17, 2.8),

@@ -224,6 +224,7 @@ BRANCHING_SCRIPTS = {
     "old-copies": "only reads",
     "read-dump": "its variables choose a pipeline",
     "rehearse-app": "a fixed sequence, and a wait",
+    "steer": "a fixed sequence; it runs during a failover, when no Python may start",
 }
 
 

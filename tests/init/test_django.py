@@ -10,6 +10,7 @@ import pytest
 from colonnade.components.app.api import SET as SITE_VARIABLES
 from tests.init.projects import Result, initialised
 
+OF_DJANGO = {"DJANGO_SETTINGS_MODULE": "colonnade_settings", "DATABASE_DIRECT_URL": "${DATABASE_DIRECT_URL}"}
 SET = "import os\nos.environ.setdefault('DJANGO_SETTINGS_MODULE', '{}')\n"
 SQLITE = "DATABASES = {'default': {'ENGINE': 'django.db.backends.sqlite3', 'NAME': 'db.sqlite3'}}\n"
 URLS = "from django.urls import path\nurlpatterns = [path('admin/', admin.site.urls){}]\n"
@@ -35,7 +36,7 @@ def test_a_new_project_gets_settings_for_the_site(tmp_path: Path) -> None:
     compile(settings, "colonnade_settings.py", "exec")
     assert "from mysite.settings import *" in settings
     assert 'database["ENGINE"] = "django.db.backends.postgresql"' in settings
-    assert app["env"] == {"DJANGO_SETTINGS_MODULE": "colonnade_settings"}
+    assert app["env"] == OF_DJANGO
     assert (app["wsgi"], app["health"]) == ("mysite.wsgi:application", "/admin/login/")
     assert 'MEDIA_ROOT = _folder("MEDIA_ROOT", "media")' in settings
     assert app["uploads"] == {"path": "media", "url": "/media/"}

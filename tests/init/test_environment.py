@@ -9,6 +9,7 @@ import pytest
 from colonnade.errors import UserError
 from colonnade.init.formats.interpolation import Unresolved, assignments, interpolate
 from tests.init.projects import FLASK, PYTHON_IMAGE, compose, django, initialised
+from tests.init.test_django import OF_DJANGO
 
 SERVICES = {"pg": {"image": "postgres:18"}, "kv": {"image": "valkey/valkey"}, "index": {"image": "solr:9"}}
 
@@ -135,7 +136,7 @@ DATABASES = {"default": {"HOST": os.getenv("D", "localhost"), "PORT": int(env("E
 """
     needed = {"A": "${SECRET_KEY}", "B": "${DOMAIN}", "E": "${DATABASE_PORT}"}
     from_source = initialised(tmp_path / "source", django(settings)).app["env"]
-    assert from_source == needed | {"DJANGO_SETTINGS_MODULE": "colonnade_settings"}
+    assert from_source == needed | OF_DJANGO
     assert initialised(tmp_path / "image", django(settings) | PYTHON_IMAGE).app["env"] == needed | {
         "D": "${DATABASE_HOST}"
     }

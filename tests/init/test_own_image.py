@@ -3,6 +3,7 @@
 import pytest
 
 from tests.init.projects import FLASK, compose, django, flask, initialised
+from tests.init.test_django import OF_DJANGO
 
 DOCKERFILE = """FROM python:3.13
 ENV SHOP_CONFIG=production REQUIRE_LOGIN=1
@@ -43,7 +44,7 @@ def test_from_runs_the_source_and_asks_for_what_the_image_has_set(tmp_path, depl
 def test_an_image_for_development_is_not_used(tmp_path, start):
     files = django() | compose({"environment": {"OF_DEVELOPERS": "1"}}) | {"Dockerfile": f"FROM python\n{start}"}
     result = initialised(tmp_path, files)
-    assert (result.app["wsgi"], list(result.app["env"])) == ("wiki.wsgi:application", ["DJANGO_SETTINGS_MODULE"])
+    assert (result.app["wsgi"], result.app["env"]) == ("wiki.wsgi:application", OF_DJANGO)
     assert result.state("compose.yaml") == result.state("Dockerfile") == "left out"
 
 
