@@ -6,6 +6,7 @@ import pytest
 
 from tests.lab.conftest import example
 from tests.lab.database import PATRONICTL, roles, sql
+from tests.lab.drilled import recovered_run
 from tests.lab.machines import lost, on
 from tests.lab.passwords import rotate
 from tests.lab.sessions.clients import as_worker, running
@@ -31,6 +32,7 @@ print("ended")
 
 def with_direct_path(site):
     text = site.spec.read_text().replace(POOLED, 'env.DATABASE_URL = "${DATABASE_DIRECT_URL}"\n')
+    text = text.replace("\nread = ", "\nrate = 5\nread = ")
     site.spec.write_text(text + '\n[apps.other]\npath = "../guestbook"\nasgi = "guestbook.main:app"\nprefix = "/o"\n')
 
 
@@ -113,11 +115,13 @@ def test_a_former_primary_that_still_runs_answers_no_query(site):
 
 
 @pytest.mark.parametrize("drill", ["postgres-killed", "primary-paused", "primary-cut", "app-cut-from-databases"])
-def test_a_drill_passes(site, drill):
+def test_a_drill_loses_nothing_and_fails_only_requests_in_flight(site, tmp_path, drill):
     await_direct(site)
     # A connection that the proxy has held stays there.
     site.run("restart", "-e", "lab", "--app", "web")
-    site.run("drill", "run", drill, "-e", "lab")
+    run = recovered_run(site, tmp_path, drill)
+    assert [finding for finding in run["findings"] if finding["verdict"] == "fail"] == []
+    assert {measure["name"]: measure["value"] for measure in run["measures"]}["failed_not_in_flight"] == 0
 
 
 def test_a_rotation_ends_the_old_sessions_and_the_old_key(site):
