@@ -114,7 +114,7 @@ def test_a_former_primary_that_still_runs_answers_no_query(site):
             on(site, former, freeze.format("CONT"))
 
 
-@pytest.mark.parametrize("drill", ["postgres-killed", "primary-paused", "primary-cut", "app-cut-from-databases"])
+@pytest.mark.parametrize("drill", ["postgres-killed", "primary-paused", "primary-cut", "primary-lost"])
 def test_a_drill_loses_nothing_and_fails_only_requests_in_flight(site, tmp_path, drill):
     await_direct(site)
     # A connection that the proxy has held stays there.
