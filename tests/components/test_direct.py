@@ -72,9 +72,9 @@ def test_both_keys_are_valid_during_a_rotation_and_only_the_new_key_after_it():
     )
 
 
-def test_admission_counts_a_connection_for_each_request_that_the_proxy_cannot_see():
-    design = with_direct_path(asgi=None, wsgi="shop:app")
-    assert "sessions = { backends" not in file_of(design, "a", "/etc/colonnade/endpoints/admission.lua")
+def test_admission_asks_the_primary_for_the_sessions_that_the_proxy_cannot_see():
+    admission = file_of(with_direct_path(asgi=None, wsgi="shop:app"), "a", "/etc/colonnade/endpoints/admission.lua")
+    assert 'sessions = { app = "web", role = "web-records", scale = 0.333 }' in admission
 
 
 @pytest.mark.parametrize(

@@ -56,7 +56,7 @@ from colonnade.components.shared.postgres.clients import (
     has_own_database,
     pools_certificate,
 )
-from colonnade.components.shared.postgres.direct import apps_on_tls
+from colonnade.components.shared.postgres.direct import apps_on_tls, is_direct
 from colonnade.components.shared.postgres.paths import SOCKET as POSTGRES_SOCKET
 from colonnade.components.shared.rendering import render
 from colonnade.components.shared.sizing import local_proxy_threads, open_files
@@ -199,6 +199,7 @@ def config(
         guard_socket=GUARD_SOCKET,
         root=ROOT,
         has_own_replica=own_replica,
+        has_direct_apps=app_role and any(map(is_direct, site.apps)),
         steers=app_role and bool(apps_on_tls(site)),
         # Only the proxy of an app server knows the primary.
         has_shares=web_role and app_role and has_shares(site),

@@ -16,7 +16,8 @@ from colonnade.components.local_proxy.paths import (
 from colonnade.components.local_proxy.readers import reading_logins
 from colonnade.components.local_proxy.session_logins import SessionLogin, session_logins
 from colonnade.components.pgbouncer.api import ENDPOINTS_USER, RECONNECT_SOCKET
-from colonnade.components.shared.concurrency import room, web_servers_part, worker_servers
+from colonnade.components.shared.concurrency import count_serving, room, web_servers_part, worker_servers
+from colonnade.components.shared.postgres.clients import POOLS_SOCKET
 from colonnade.components.shared.postgres.direct import apps_on_tls, is_direct
 from colonnade.components.shared.postgres.options import confirming_servers
 from colonnade.components.shared.postgres.paths import SOCKET as POSTGRES_SOCKET
@@ -26,12 +27,14 @@ from colonnade.model.app import App
 from colonnade.model.layout import Layout, Listener
 from colonnade.model.resources import File
 from colonnade.model.site import Role, Server, Site
+from colonnade.onhost.lib.role_names import records_of
 
 ON_EVERY_SERVER = ("wait", "checks", "one-primary", "replicas", "sessions", "replaced")
 LOGIN_LUA = f"{ROOT}/login.lua"
 BARRIER_LUA = f"{ROOT}/barrier.lua"
 WRITE_BARRIER_LUA = tuple(f"{ROOT}/{name}.lua" for name in ("valkey-commands", "valkey-answers", "write-barrier"))
 OWN_REPLICA_LUA = f"{ROOT}/own-replica.lua"
+DIRECT_SESSIONS_LUA = f"{ROOT}/direct-sessions.lua"
 STEER_LUA = f"{ROOT}/steer.lua"
 SHARES_LUA = (f"{ROOT}/share-rule.lua", f"{ROOT}/shares.lua")
 PAGE_VERSIONS_LUA = f"{ROOT}/page-versions.lua"
@@ -85,6 +88,8 @@ def lua_scripts(layout: Layout, server: Server) -> Iterable[File]:
         yield from _write_barrier_scripts(layout)
     if server.has(Role.APP) and apps_on_tls(layout.site):
         yield File(STEER_LUA, render("local_proxy", STEER_LUA, steer_socket=STEER_SOCKET))
+    if server.has(Role.APP) and server.has(Role.WEB) and any(map(is_direct, layout.site.apps)):
+        yield File(DIRECT_SESSIONS_LUA, render("local_proxy", DIRECT_SESSIONS_LUA, pools_socket=POOLS_SOCKET))
     if has_own_replica(layout, server):
         yield File(OWN_REPLICA_LUA, render("local_proxy", OWN_REPLICA_LUA, name=server.name))
     if server.has(Role.WEB) and server.has(Role.APP) and has_shares(layout.site):
@@ -92,7 +97,7 @@ def lua_scripts(layout: Layout, server: Server) -> Iterable[File]:
     if server.has(Role.WEB) and (apps := [app.name for app in layout.site.apps if app.page_cache]):
         yield File(PAGE_VERSIONS_LUA, render("local_proxy", PAGE_VERSIONS_LUA, apps=apps))
     if server.has(Role.WEB):
-        yield from _request_scripts(layout, _apps_with_counted_sessions(layout, server))
+        yield from _request_scripts(layout, _apps_with_own_workers(layout, server))
     yield _login_script(session_logins(layout) + reading_logins(layout) if server.has(Role.APP) else ())
 
 
@@ -105,14 +110,17 @@ def _common_scripts(has_probes: bool, has_barrier: bool) -> tuple[File, ...]:
     return tuple(File(path, render("local_proxy", path, **settings, **sockets)) for path in paths)
 
 
-def _apps_with_counted_sessions(layout: Layout, server: Server) -> tuple[App, ...]:
-    """Return the apps whose sessions in this server's proxy are a sample of their sessions on all servers."""
+def _apps_with_own_workers(layout: Layout, server: Server) -> tuple[App, ...]:
+    """Return the apps whose sessions on this server are a sample of their sessions on all servers."""
     if server.backup:
         return ()
-    return tuple(app for app in layout.site.apps if server in worker_servers(layout, app) and not is_direct(app))
+    return tuple(app for app in layout.site.apps if server in worker_servers(layout, app))
 
 
 def _sessions(layout: Layout, app: App) -> dict[str, object]:
+    """Returns where admission.lua counts the app's sessions, and the factor from that count to a web server's part."""
+    if is_direct(app):
+        return {"role": records_of(app.name), "scale": round(1 / count_serving(layout.with_role(Role.WEB)), 3)}
     backends = [f"sessions-{login.user}" for login in session_logins(layout) if login.app == app.name]
     return {"backends": sorted(set(backends)), "scale": round(web_servers_part(layout, app), 2)}
 

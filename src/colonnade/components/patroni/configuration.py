@@ -237,7 +237,7 @@ def pg_hba(layout: Layout) -> list[str]:
         f"local {IMPORT_DATABASE} all peer map=import",
     ]
     if apps := _proxied_on_socket(layout):
-        lines += [f"local {app} {app},{reserve_of(app)},{TUNNEL_ROLE} peer map=proxy" for app in apps]
+        lines += [f"local {app} {','.join(_roles_of(app))},{TUNNEL_ROLE} peer map=proxy" for app in apps]
         # The question for a password tells wait.lua that the lines above are in effect.
         lines.append("local postgres endpoint-check scram-sha-256")
     lines += ["local replication replicator peer map=own", "local all all reject"]
@@ -273,7 +273,7 @@ def pg_ident(layout: Layout) -> list[str]:
         for role in roles[client]
     ]
     importers = [f"import postgres {app.name}" for app in layout.site.apps]
-    proxy = [f"proxy {ENDPOINTS_USER} {role}" for app in _proxied_on_socket(layout) for role in (app, reserve_of(app))]
+    proxy = [f"proxy {ENDPOINTS_USER} {role}" for app in _proxied_on_socket(layout) for role in _roles_of(app)]
     if proxy:
         proxy.append(f"proxy {ENDPOINTS_USER} {TUNNEL_ROLE}")
     proxy += [f"proxy app-{app.name} {app.name}" for app in apps_on_socket(layout.site)]
@@ -286,6 +286,10 @@ def _proxied_on_socket(layout: Layout) -> list[str]:
     site = layout.site
     is_local = any(has_own_database(site, server) for server in layout.with_role(Role.DB))
     return [app.name for app in site.apps] if is_local else []
+
+
+def _roles_of(app: str) -> tuple[str, ...]:
+    return app, reserve_of(app), records_of(app)
 
 
 def _host(server: Server) -> str:

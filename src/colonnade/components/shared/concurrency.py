@@ -73,8 +73,8 @@ def has_room_for_streams(app: App) -> bool:
 
 def room(layout: Layout, app: App) -> Room:
     """Return each web server's equal part of the app's threads and connections."""
-    web_servers = _count_serving(layout.with_role(Role.WEB))
-    workers = app.workers * _count_serving(worker_servers(layout, app))
+    web_servers = count_serving(layout.with_role(Role.WEB))
+    workers = app.workers * count_serving(worker_servers(layout, app))
     least = max(2, ceil(workers / web_servers))
     # A page leaves one slot to the other pages, and must be able to keep each worker busy.
     threads = max(least + 1, ceil(workers * _request_threads(layout, app) / web_servers))
@@ -91,7 +91,7 @@ def room(layout: Layout, app: App) -> Room:
 
 def web_servers_part(layout: Layout, app: App) -> float:
     """Return the factor between the app's requests on one of its servers and those that one web server passes on."""
-    return _count_serving(worker_servers(layout, app)) / _count_serving(layout.with_role(Role.WEB))
+    return count_serving(worker_servers(layout, app)) / count_serving(layout.with_role(Role.WEB))
 
 
 @lru_cache(maxsize=64)
@@ -99,7 +99,8 @@ def worker_servers(layout: Layout, app: App) -> tuple[Server, ...]:
     return tuple(server for server in layout.with_role(Role.APP) if runs_on(server, app))
 
 
-def _count_serving(servers: tuple[Server, ...]) -> int:
+def count_serving(servers: tuple[Server, ...]) -> int:
+    """Return how many of the servers get requests while all are well."""
     return max(1, sum(not server.backup for server in servers))
 
 
