@@ -52,6 +52,7 @@ from colonnade.model.resources import Directory, File, Package, Resource, Task, 
 from colonnade.model.site import Role, Server, Site
 
 CONFIG = "/etc/haproxy/haproxy.cfg"
+CROWD_LUA = "/etc/haproxy/crowd.lua"
 CRT_LIST = "/etc/haproxy/certificates.list"
 # HAProxy does not start without one of the files. The site's own certificate is used until another one is ordered.
 STAND_IN = (
@@ -206,6 +207,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
     if layout.site.partner:
         files.append(partner.FILE)
     text = config(layout, server.name if server.has(Role.WEB) else "")
+    yield File(CROWD_LUA, render("haproxy", CROWD_LUA))
     yield File(CONFIG, text, prepare=make_files(*files), check="haproxy -c -f {path}")
     most_files = open_files(layout, server).value
     yield File(
@@ -216,6 +218,7 @@ def resources(layout: Layout, server: Server) -> Iterable[Resource]:
         restart_on=(DROP_IN,),
         reload_on=(
             CONFIG,
+            CROWD_LUA,
             *((CRT_LIST,) if has_public(layout.site) else ()),
             *(file.path for file in (*bought, *secrets)),
             trusted_path(*MONITORS),
