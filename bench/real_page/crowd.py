@@ -12,6 +12,7 @@ import socket
 import ssl
 from collections import deque
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from http import HTTPStatus
 from itertools import cycle
@@ -20,7 +21,7 @@ from time import monotonic
 from bench.real_page.visitors import Entrance
 
 REFUSED = 1e9
-"""In place of the seconds of a request that got 503."""
+"""In place of the seconds of a request that got 503, or whose connection was closed before the request was sent."""
 HTTPS_PORT = 443
 LONGEST_PAUSE = 0.05
 LAST_CHUNK = b"0\r\n\r\n"
@@ -111,7 +112,7 @@ class Crowd:
         self._idle.extend(opened)
 
     def send(self, requests: Sequence[Request], moments: Sequence[float]) -> list[float]:
-        """Returns the seconds from each moment to its page. They are `REFUSED`, or infinite without a page or 503."""
+        """Returns the seconds from each moment to its page. They are `REFUSED`, or infinite without an answer."""
         began = monotonic()
         coming = deque(zip((began + moment for moment in moments), cycle(requests), strict=False))
         visits = []
@@ -159,7 +160,9 @@ class Crowd:
         link = self._tls.wrap_socket(plain, server_hostname=self._entrance.domain, do_handshake_on_connect=False)
         # The lab's network has no delay, so this waits only if the server drops the packet.
         link.settimeout(self._patience)
-        link.connect((self._entrance.address, self._port))
+        # The handshake then fails too.
+        with suppress(ConnectionResetError):
+            link.connect((self._entrance.address, self._port))
         link.setblocking(False)
         return link
 
@@ -169,7 +172,7 @@ class Crowd:
         except ssl.SSLWantReadError:
             return
         except OSError:
-            self._end(visit, math.inf, keeps_link=False)
+            self._end(visit, math.inf if visit.is_sent else REFUSED, keeps_link=False)
             return
         keeps_link = self._keeps_connections and answer.headers.get("connection") != "close"
         self._end(visit, _seconds_of(visit, answer), keeps_link=keeps_link)

@@ -46,7 +46,7 @@ class Overload:
 
     @property
     def unanswered_percent(self) -> float:
-        """The requests of the settled overload that got neither their page nor 503."""
+        """The requests of the settled overload that got neither their page nor a refusal."""
         settled = [seconds for due, seconds in self.requests if SETTLED <= due < OVERLOAD]
         return 100 * settled.count(math.inf) / len(settled)
 
@@ -85,7 +85,7 @@ def overload_rows(result: Overload, *, has_handshakes: bool = False) -> Iterator
     yield Row(f"  {OVERLOAD} s at {TIMES} times the highest rate", f"of {result.capacity:.0f} a second, {connections}")
     least = LEAST_SHARE_WITH_HANDSHAKES if has_handshakes else LEAST_SHARE
     yield at_least(f"    pages within {IN_TIME} s, from second {SETTLED} on", result.share, least, "of that rate")
-    yield at_most("    neither a page nor 503", result.unanswered_percent, MOST_UNANSWERED_PERCENT, "%", 1)
+    yield at_most("    neither a page nor a refusal", result.unanswered_percent, MOST_UNANSWERED_PERCENT, "%", 1)
     yield at_most("    back to normal after", result.recovery, LONGEST_RECOVERY, "s", 1)
     yield Row("    the generator's longest delay", f"{result.lateness:.1f} s")
 
