@@ -137,6 +137,13 @@ def test_an_overload_of_a_page_whose_times_vary_is_refused_before_visitors_give_
     assert sum(visit.status == 0 for visit in visits) < 0.02 * len(visits)
 
 
+@pytest.mark.parametrize("seed", [2, 6, 8, 9])
+def test_a_web_server_whose_limit_has_outgrown_a_crowd_still_finds_the_overload(seed):
+    """It has no queue. With these seeds it would fill the workers of all web servers for as long as the crowd lasts."""
+    visits = Site(size_of(8)).play([crowd("/", 25, 40, computes=2 / 25, waits=0.1, spread=0.5)], seed)
+    assert_served(visits, 25, since=30, until=40)
+
+
 def test_no_visitor_of_a_sudden_crowd_gives_up_at_the_web_server_that_notices_the_overload_last():
     sudden = crowd("/", 70, 8, computes=2 / 70, waits=0.15, spread=0.5)
     statuses = {visit.status for seed in range(10) for visit in Site(size_of(8)).play([sudden], seed)}
