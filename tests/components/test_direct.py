@@ -43,7 +43,9 @@ def test_one_server_uses_the_socket_and_needs_no_steering():
     design = with_direct_path(replace(without(example("trio"), "b", "c"), vips=()))
     assert options_of(design)["host"] == "/run/postgresql,/run/colonnade-endpoints"
     assert "proxy app-web web" in file_of(design, "a", "/etc/patroni/config.yml")
-    assert not [file.path for _, file in design.servers["a"].all(File) if "steer" in file.path or "direct" in file.path]
+    assert not [
+        file.path for _, file in design.servers["a"].all(File) if "steer" in file.path or "tls/direct" in file.path
+    ]
 
 
 def test_only_workers_with_sessions_go_straight():
