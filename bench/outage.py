@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable, Mapping
-from contextlib import ExitStack
+from contextlib import ExitStack, redirect_stdout
 from itertools import pairwise
 from pathlib import Path
 from statistics import median
@@ -73,7 +73,8 @@ def _outages(site: LabSite, variables: Mapping[str, str], crashes: int) -> dict[
 def _crash(site: LabSite, variables: Mapping[str, str]) -> dict[str, float]:
     """Crashes the primary's server once. Returns the longest time between two writes on each path."""
     primary, server, _ = roles(site)
-    with ExitStack() as stack:
+    # A writer prints its last lines when it ends.
+    with redirect_stdout(None), ExitStack() as stack:
         writers = {path: stack.enter_context(running(site, server, path, WRITES, v)) for path, v in variables.items()}
 
         def gaps() -> dict[str, list[float]]:
