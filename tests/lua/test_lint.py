@@ -4,9 +4,10 @@ import subprocess
 
 import pytest
 
+from colonnade.components.haproxy import CROWD_LUA
 from tests.golden import running_server
 from tests.lua.proxy import write_files
-from tests.sites import ROOT
+from tests.sites import ROOT, file_of
 
 pytestmark = pytest.mark.lab
 READS = "consistent"
@@ -16,7 +17,8 @@ SITE = running_server.SITE + SHOP
 
 def test_luacheck_finds_nothing(design, tmp_path):
     write_files(design, "a", tmp_path)
-    files = sorted(tmp_path.rglob("*.lua"))
+    (tmp_path / "crowd.lua").write_text(file_of(design, "a", CROWD_LUA))
+    files = sorted(tmp_path.rglob("*.lua"), key=lambda file: file.name)
     assert [file.name for file in files] == sorted(template.stem for template in (ROOT / "src").rglob("*.lua.j2"))
     # The files share the functions that they define at their top level.
     options = [
