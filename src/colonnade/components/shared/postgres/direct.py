@@ -15,6 +15,7 @@ from colonnade.model.app import App
 from colonnade.model.authority import Authority
 from colonnade.model.layout import Certificate, Layout
 from colonnade.model.site import Role, Server, Site
+from colonnade.model.vault import Login
 
 VARIABLE = "DATABASE_DIRECT_URL"
 PORT = 5432
@@ -56,20 +57,24 @@ def certificates_folder(app: App) -> str:
 
 def client_names(layout: Layout, app: App) -> tuple[str, ...]:
     """Returns the names in the app's valid certificates."""
-    return tuple(f"{CLIENT}@{login.user}" for login in app_logins(layout)[app.name])
+    return tuple(_client_name(login) for login in app_logins(layout)[app.name])
+
+
+def _client_name(login: Login) -> str:
+    return f"{CLIENT}@{login.user}"
 
 
 def certificates(layout: Layout, app: App, server: Server) -> Iterator[Certificate]:
     """Yields a certificate for each of the app's logins, so that a rotation of the password replaces the key too."""
-    for name in client_names(layout, app):
+    for login in app_logins(layout)[app.name]:
         yield Certificate(
-            component=name,
+            component=_client_name(login),
             server=server.name,
-            directory=f"{certificates_folder(app)}/{name.partition('@')[2]}",
+            directory=f"{certificates_folder(app)}/{login.user}",
             owner="root",
             group=f"app-{app.name}",
             names=(layout.site.worker_name(app),),
-            common_name=name,
+            common_name=_client_name(login),
             bundle=True,
             authority=Authority.POOLING,
         )
