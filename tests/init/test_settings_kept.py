@@ -7,6 +7,7 @@ import pytest
 import uv
 
 from colonnade.components.app.environment import environment
+from colonnade.components.shared.postgres.direct import host_names
 from colonnade.design import lay_out
 from colonnade.spec import load
 from tests.init.projects import django, initialised
@@ -27,7 +28,14 @@ connections.settings  # Fills in the defaults of each database.
 names = (name for name in dir(settings) if name.isupper() and name != "SETTINGS_MODULE")
 print(json.dumps(dict(leaf for name in names for leaf in leaves(name, getattr(settings, name)))))
 """
-CONNECTION = ("HOST", "PORT", "NAME", "USER", "PASSWORD", "CONN_HEALTH_CHECKS")
+DIRECT_PATH = (
+    *("sslmode", "sslrootcert", "sslcert", "sslkey", "target_session_attrs"),
+    *("keepalives_idle", "keepalives_interval", "keepalives_count"),
+)
+CONNECTION = (
+    *("HOST", "PORT", "NAME", "USER", "PASSWORD", "CONN_HEALTH_CHECKS"),
+    *(f"OPTIONS.{option}" for option in DIRECT_PATH),
+)
 OF_THE_SITE = {
     *("DEBUG", "SECRET_KEY", "ALLOWED_HOSTS", "CSRF_TRUSTED_ORIGINS", "STATIC_ROOT"),
     *("SECURE_PROXY_SSL_HEADER", "SESSION_COOKIE_SECURE", "CSRF_COOKIE_SECURE"),
@@ -92,8 +100,8 @@ SHAPES = {
     "Redis": (REDIS, {"CACHES.site.LOCATION", "CACHES.package.LOCATION"}),
     "SQLite": (SQLITE, {"DATABASES.default.ENGINE", "DATABASES.default.OPTIONS.timeout"}),
     "django-environ": (ENVIRON, set()),
-    "dj-database-url": (HEROKU, {"DATABASES.default.OPTIONS.sslmode", "COMPRESS_ROOT"}),
-    "aliases": (TENANTS, {"DATABASES.default.OPTIONS.sslmode", *(f"DATABASES.audit.{key}" for key in CONNECTION)}),
+    "dj-database-url": (HEROKU, {"COMPRESS_ROOT"}),
+    "aliases": (TENANTS, {f"DATABASES.audit.{key}" for key in CONNECTION}),
     "object store": (BUCKET, {"STATIC_URL", "STORAGES.staticfiles.BACKEND", "COLLECTFASTA_ENABLED"}),
 }
 """Each with what must differ besides."""
@@ -126,7 +134,8 @@ def test_only_what_the_site_decides_differs(tmp_path, shape):
     site = site_of(tmp_path, settings)
     before, after = effective(site, "wiki.settings"), effective(site, "colonnade_settings")
     assert differences(before, after) - OF_THE_SITE == of_shape
-    assert (after["DATABASES.default.HOST"], after["DATABASES.default.NAME"]) == ("'/run/colonnade-endpoints'", "'web'")
+    assert after["DATABASES.default.HOST"] == repr(f"{host_names(site)[0]},/run/colonnade-endpoints")
+    assert (after["DATABASES.default.NAME"], after["DATABASES.default.OPTIONS.sslmode"]) == ("'web'", "'verify-full'")
     assert after["DATABASES.default.CONN_HEALTH_CHECKS"] == "True"
     assert after["STATIC_URL"] == repr(site.apps[0].static_url)
     assert after["LOGGING.loggers.django.request.handlers"] == "['mail', 'site']"
