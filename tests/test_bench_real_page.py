@@ -78,11 +78,12 @@ def test_an_overload_counts_only_pages_in_time_and_ends_with_its_last_slow_reque
     early = [(1, 0.1), (1, math.inf)]
     late = [(10, 2.1), (10, math.inf), (10, REFUSED), (10, REFUSED), (59, 1.5), (62, 1.5), (70, 0.1)]
     site = Overload(1, [*early, *[(10, 1.9)] * 45, *late], lateness=0.3)
-    rows = [(row.measured, row.ok) for row in overload_rows(site)]
-    assert rows[1:] == [("0.90 of that rate", True), ("2.0 %", True), ("2.0 s", True), ("0.3 s", None)]
     stopped = Overload(1, [*[(10, 0.1)] * 30, *[(20, math.inf)] * 30, (89, math.inf)])
-    assert [row.ok for row in overload_rows(stopped)] == [None, False, False, False, None]
-    assert [row.ok for row in overload_rows(stopped, has_handshakes=True)] == [None, True, False, False, None]
+    rows = [(row.measured, row.ok) for row in overload_rows([site, stopped, site])]
+    assert rows[1:3] == [("0.90 of that rate", True), ("0.90, 0.60, 0.90", None)]
+    assert rows[3:] == [("2.0 %", True), ("2.0 s", True), ("0.3 s", None)]
+    assert [row.ok for row in overload_rows([stopped])] == [None, False, None, False, False, None]
+    assert [row.ok for row in overload_rows([stopped], has_handshakes=True)] == [None, True, None, False, False, None]
 
 
 PACKED = gzip.compress(PAGE.encode())

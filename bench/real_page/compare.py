@@ -17,7 +17,7 @@ from bench.command import colonnade
 from bench.lab_site import await_serving, primary_of
 from bench.real_page import turns
 from bench.real_page.figures import AIMS, SHARE, Comparison, cache_rows, comparison_rows
-from bench.real_page.overload import failures_during, overload, overload_rows
+from bench.real_page.overload import RUNS, failures_during, overload, overload_rows
 from bench.real_page.project import (
     NODE,
     add_other_apps,
@@ -119,8 +119,8 @@ def measure_overloads(session: Session) -> Iterator[Row]:
     primary = primary_of(session)
     with unit_weights(spec_of(session), site.machines), preferred():
         for has_handshakes in (False, True):
-            result = asyncio.run(overload(site, has_handshakes=has_handshakes))
-            yield from overload_rows(result, has_handshakes=has_handshakes)
+            runs = [asyncio.run(overload(site, has_handshakes=has_handshakes)) for _ in range(RUNS)]
+            yield from overload_rows(runs, has_handshakes=has_handshakes)
     has_stayed = primary_of(session) == primary
     yield Row("  the primary", "has stayed" if has_stayed else "has moved", "stays", has_stayed)
     restart = partial(require_command, "restart", "-f", str(session.loaded.path), "-e", "lab")

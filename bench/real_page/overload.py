@@ -5,9 +5,10 @@ from __future__ import annotations
 import asyncio
 import math
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing
 from dataclasses import dataclass
+from statistics import median
 
 import aiohttp
 
@@ -18,11 +19,12 @@ from bench.real_page.visitors import ServerError, Visitor, visitors_at
 from bench.row import Row, at_least, at_most
 
 TIMES, USUAL_SHARE = 3, 0.35
+RUNS = 5
 LEAST_SHARE = 0.9
 LEAST_SHARE_WITH_HANDSHAKES = 0.5
 MOST_UNANSWERED_PERCENT = 5
 # All in seconds.
-CAPACITY, OVERLOAD, AFTERWARDS = 5, 60, 30
+CAPACITY, OVERLOAD, AFTERWARDS = 5, 60, 10
 IN_TIME, NORMAL, PATIENCE = 2, 1, 5
 LONGEST_RECOVERY = 5
 SETTLED = 10
@@ -80,14 +82,18 @@ def _overview_of(visitor: Visitor) -> Request:
     return Request(visitor.request_text("/"), check)
 
 
-def overload_rows(result: Overload, *, has_handshakes: bool = False) -> Iterator[Row]:
+def overload_rows(runs: Sequence[Overload], *, has_handshakes: bool = False) -> Iterator[Row]:
+    """Yields the medians of the runs, and the share of each run."""
     connections = "a handshake for each request" if has_handshakes else "open connections"
-    yield Row(f"  {OVERLOAD} s at {TIMES} times the highest rate", f"of {result.capacity:.0f} a second, {connections}")
+    capacity, shares = median(run.capacity for run in runs), [run.share for run in runs]
+    yield Row(f"  {OVERLOAD} s at {TIMES} times the highest rate", f"of {capacity:.0f} a second, {connections}")
     least = LEAST_SHARE_WITH_HANDSHAKES if has_handshakes else LEAST_SHARE
-    yield at_least(f"    pages within {IN_TIME} s, from second {SETTLED} on", result.share, least, "of that rate")
-    yield at_most("    neither a page nor a refusal", result.unanswered_percent, MOST_UNANSWERED_PERCENT, "%", 1)
-    yield at_most("    back to normal after", result.recovery, LONGEST_RECOVERY, "s", 1)
-    yield Row("    the generator's longest delay", f"{result.lateness:.1f} s")
+    yield at_least(f"    pages within {IN_TIME} s, from second {SETTLED} on", median(shares), least, "of that rate")
+    yield Row("    the same in each run", ", ".join(f"{share:.2f}" for share in shares))
+    unanswered = median(run.unanswered_percent for run in runs)
+    yield at_most("    neither a page nor a refusal", unanswered, MOST_UNANSWERED_PERCENT, "%", 1)
+    yield at_most("    back to normal after", median(run.recovery for run in runs), LONGEST_RECOVERY, "s", 1)
+    yield Row("    the generator's longest delay", f"{max(run.lateness for run in runs):.1f} s")
 
 
 async def failures_during(setup: Setup, command: Callable[[], None]) -> tuple[int, int]:
