@@ -15,7 +15,7 @@ from tests.sites import design_of, with_every_alert
 SOURCE = ROOT / "src/colonnade"
 TABLE = tomllib.loads((ROOT / "scripts/automatic.toml").read_text())
 ROWS = TABLE["acts"]
-LISTED = [unit for row in ROWS for unit in row["units"]] + list(TABLE["passive"])
+LISTED = [unit for row in ROWS for unit in row["units"]] + TABLE["passive"]["units"]
 KINDS = ("service", "timer", "socket")
 TEMPLATES = [path for kind in KINDS for path in SOURCE.glob(f"components/*/files/**/colonnade-*.{kind}.j2")]
 # Each file that starts a timer of its own, and those timers.

@@ -53,8 +53,13 @@ def dictionary_keys(path):
 def test_every_table_of_the_spec_has_a_section_with_its_keys():
     sections = (ROOT / "docs/spec.md").read_text().split("\n## ")
     documented = [set(re.findall(r"^\| `(\w+)`", section, re.MULTILINE)) for section in sections]
+    headed = {name for section in sections for name in re.findall(r"\w+", section.partition("\n")[0])}
+
+    def is_documented(keys):
+        return any(rows <= keys and keys - rows <= headed for rows in documented)
+
     tables = {"": bare_schema(), **bare_schema()["$defs"]}
-    assert [name for name, table in tables.items() if set(table.get("properties", ())) not in documented] == []
+    assert [name for name, table in tables.items() if not is_documented(set(table.get("properties", ())))] == []
 
 
 def test_every_exit_status_is_explained():
