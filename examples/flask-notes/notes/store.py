@@ -19,8 +19,8 @@ UNAVAILABLE = (OperationalError, InterfaceError, InternalError)
 PLAIN: Mapping[str, Any] = {"autocommit": True, "prepare_threshold": None}
 """One statement is its own transaction, and each may go to another server connection of PgBouncer: none is prepared."""
 
-SOON = 10
-"""Seconds in which a failed query is tried again. A read on a lost replica fails after 7 s."""
+SOON = 26
+"""Seconds in which a failed query is tried again. A query on a primary that hangs fails only at the failover."""
 PAUSE = 0.5
 """Seconds; PgBouncer refuses queries after a failed login to the database, until its next one, 0.2 s later."""
 

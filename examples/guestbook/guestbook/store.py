@@ -20,8 +20,8 @@ Pool = AsyncConnectionPool[AsyncConnection[Any]]
 UNAVAILABLE = (OperationalError, InterfaceError, InternalError)
 """No connection, a lost one, or a primary that has just become a replica: worth another try later."""
 
-SOON = 10
-"""Seconds in which a failed query is tried again. A read on a lost replica fails after 7 s."""
+SOON = 26
+"""Seconds in which a failed query is tried again. A query on a primary that hangs fails only at the failover."""
 PAUSE = 0.5
 """Seconds; PgBouncer refuses queries after a failed login to the database, until its next one, 0.2 s later."""
 
