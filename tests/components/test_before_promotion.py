@@ -8,7 +8,9 @@ import pytest
 
 from colonnade.components.patroni.configuration import BEFORE_PROMOTION, CONFIG
 from colonnade.onhost.lib.etcd import Key
+from colonnade.onhost.lib.wal import segment_name
 from colonnade.onhost.programs.patroni import before_promotion
+from colonnade.onhost.programs.patroni.received_wal import mark_as_archived
 from tests.sites import design_of, designed, example, file_of, without
 
 BOTH = {"leader": "a", "sync_standby": "b,c", "quorum": 1}
@@ -163,6 +165,20 @@ def test_the_count_is_repeated_for_a_limited_time(seconds, verdict, monkeypatch)
     monkeypatch.setattr("time.monotonic", lambda: sum(clock))
     monkeypatch.setattr("time.sleep", lambda _: clock.append(seconds))
     assert before_promotion.reason_to_refuse(Answers({}, {}), {}) == verdict
+
+
+def test_a_new_primary_archives_only_its_own_segments(tmp_path):
+    waiting, cut_short, whole, current, recycled = (
+        segment_name(*pair) for pair in zip((1, 1, 2, 2, 2), (3, 4, 4, 5, 6), strict=True)
+    )
+    status = tmp_path / "pg_wal/archive_status"
+    status.mkdir(parents=True)
+    for name in (waiting, cut_short, whole, current, recycled, "00000002.history"):
+        (tmp_path / "pg_wal" / name).touch()
+    for name in (f"{waiting}.ready", f"{whole}.done"):
+        (status / name).touch()
+    mark_as_archived(str(tmp_path), current)
+    assert sorted(path.name for path in status.iterdir()) == [f"{waiting}.ready", f"{cut_short}.done", f"{whole}.done"]
 
 
 def test_a_single_server_is_not_compared():

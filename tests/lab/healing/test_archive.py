@@ -6,10 +6,11 @@ from time import time
 
 import pytest
 
-from tests.lab.database import LOCAL, journal, limited, roles, rows, sql
+from tests.lab.database import LOCAL, PATRONICTL, journal, limited, roles, rows, sql
 from tests.lab.machines import on
 from tests.lab.sites import LabSite
 from tests.lab.waiting import until
+from tests.postgres_paths import DATA
 
 pytestmark = [pytest.mark.lab, pytest.mark.timeout(900)]
 ARCHIVE = "/var/lib/pgbackrest/archive/colonnade"
@@ -51,6 +52,28 @@ def test_a_dead_repository_makes_no_hole_in_the_other(site: LabSite):
         until(lambda: sql(site, primary, waiting) == "t", "WAL piles up on the primary", 120)
     finally:
         on(site, dead, "systemctl start colonnade-backup-server")
+
+
+def test_a_segment_that_a_replica_has_not_finished_does_not_stop_the_archive(site: LabSite):
+    """The archive has the whole segment, from the server that wrote it."""
+    former, primary, _ = roles(site)
+    segment = sql(site, former, SEGMENT, SEGMENT).splitlines()[0].rpartition("|")[2]
+    path, mark = f"{DATA}/pg_wal/{segment}", f"{DATA}/pg_wal/archive_status/{segment}.done"
+    until(lambda: on(site, primary, f"find {mark} 2>/dev/null || true"), "the segment does not arrive")
+    on(site, primary, f"rm {mark}; echo other | dd of={path} bs=1 seek=16777000 conv=notrunc status=none")
+    on(site, former, f"{PATRONICTL} switchover --force --leader {former} --candidate {primary}")
+    site.await_verdict()
+    sql(site, primary, "ALTER SYSTEM SET wal_keep_size = 0", "SELECT pg_reload_conf()")
+    try:
+
+        def is_removed() -> bool:
+            sql(site, primary, SEGMENT, "CHECKPOINT")
+            return not on(site, primary, f"find {path} 2>/dev/null || true")
+
+        until(is_removed, "the segment waits for the archive")
+    finally:
+        sql(site, primary, "ALTER SYSTEM RESET wal_keep_size", "SELECT pg_reload_conf()")
+    assert "different checksum" not in on(site, primary, "journalctl --unit patroni")
 
 
 def test_stuck_replicas_stop_no_backup(site: LabSite):

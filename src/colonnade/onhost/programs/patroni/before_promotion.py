@@ -15,7 +15,9 @@ from colonnade.onhost.lib.own_files import read_settings
 from colonnade.onhost.lib.patroni import FAILURES, RESET_TAG, Cluster, ClusterSettings
 from colonnade.onhost.lib.polling import poll
 from colonnade.onhost.lib.systemd import warn
+from colonnade.onhost.lib.wal import segment_at, segment_name
 from colonnade.onhost.programs.patroni.election import Member, objection, read_election
+from colonnade.onhost.programs.patroni.received_wal import mark_as_archived
 
 # Seconds for one answer, as in Patroni's own election.
 ANSWER = 2
@@ -38,6 +40,9 @@ def main() -> None:
         warn(f"{cluster.server} {REFUSED.format(reason=reason)}")
         restore_sync(cluster)
         sys.exit(1)
+    with suppress(*FAILURES):
+        timeline, position = ask_member(cluster, cluster.url).position
+        mark_as_archived(cluster.data, segment_name(timeline, segment_at(position)))
 
 
 def reason_to_refuse(cluster: Cluster, urls: dict[str, str]) -> str:
