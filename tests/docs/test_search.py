@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import fcntl
 import json
 import subprocess
 
@@ -71,12 +72,15 @@ def results() -> dict[str, list[str]]:
     """Build the manual, and return the first ten results of each query."""
     from playwright.sync_api import sync_playwright
 
-    subprocess.run(["make", "docs"], cwd=ROOT, check=True)
-    (worker,) = SITE.glob("assets/javascripts/workers/search.*.js")
-    index = (SITE / "search.json").read_text()
+    # Several processes of pytest may each build the same folder.
+    with open(__file__) as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        subprocess.run(["make", "docs"], cwd=ROOT, check=True)
+        (worker,) = SITE.glob("assets/javascripts/workers/search.*.js")
+        script, index = worker.read_text(), (SITE / "search.json").read_text()
     with sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=CHROMIUM, args=ARGUMENTS)
-        numbers = browser.new_page().evaluate(SEARCH, [worker.read_text(), index, [*ANSWERS, *TOPICS]])
+        numbers = browser.new_page().evaluate(SEARCH, [script, index, [*ANSWERS, *TOPICS]])
         browser.close()
     sections = json.loads(index)["items"]
     return {query: [sections[number]["location"] for number in numbers[query]] for query in numbers}

@@ -120,7 +120,8 @@ class Person:
             printed = process.communicate(stdin, timeout=400)[0]
         print(f"{self.home.name}$ colonnade {verb} {' '.join(words)}\n{printed[-3000:]}")
         assert process.returncode == status
-        return printed
+        # The lines about a wait depend on the computer's speed.
+        return re.sub(rf"(?m)^{verb}: (working on|waiting for) .*, \d+ s\n", "", printed)
 
     def ssh_words(self, *options: str, user: str = "deploy-shop") -> list[str]:
         """For a client that is not colonnade."""
