@@ -73,7 +73,7 @@ def results() -> dict[str, list[str]]:
     from playwright.sync_api import sync_playwright
 
     # Several processes of pytest may each build the same folder.
-    with open(__file__) as lock:
+    with (ROOT / "Makefile").open() as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         subprocess.run(["make", "docs"], cwd=ROOT, check=True)
         (worker,) = SITE.glob("assets/javascripts/workers/search.*.js")
