@@ -256,6 +256,7 @@ AREAS = {
     "healing": Area(
         Cost(18, 3.0),
         _in("lab/healing", "replicas copies archive"),
+        "onhost/programs/patroni/received_wal "
         "onhost/programs/patroni/heal onhost/programs/patroni/progress onhost/programs/pgbackrest/push_wal "
         "onhost/programs/patroni/member onhost/programs/patroni/stalls",
     ),

@@ -52,14 +52,18 @@ def dictionary_keys(path):
 
 def test_every_table_of_the_spec_has_a_section_with_its_keys():
     sections = (ROOT / "docs/spec.md").read_text().split("\n## ")
-    documented = [set(re.findall(r"^\| `(\w+)`", section, re.MULTILINE)) for section in sections]
-    headed = {name for section in sections for name in re.findall(r"\w+", section.partition("\n")[0])}
-
-    def is_documented(keys):
-        return any(rows <= keys and keys - rows <= headed for rows in documented)
-
+    documented = {}
+    for section in sections:
+        heading = re.match(r"`\[([\w.]+)\]`|Top of the file", section)
+        if heading:
+            path = tuple(heading[1].split(".")) if heading[1] else ()
+            documented.setdefault(path, set()).update(re.findall(r"^\| `(\w+)`", section, re.MULTILINE))
+            # A table with fixed keys has a section instead of a row.
+            for depth, name in enumerate(path):
+                if name not in ("NAME", "ROLE"):
+                    documented.setdefault(path[:depth], set()).add(name)
     tables = {"": bare_schema(), **bare_schema()["$defs"]}
-    assert [name for name, table in tables.items() if not is_documented(set(table.get("properties", ())))] == []
+    assert [name for name, table in tables.items() if set(table.get("properties", ())) not in documented.values()] == []
 
 
 def test_every_exit_status_is_explained():
