@@ -155,6 +155,7 @@ ON_ONE_SERVER = (
     of_rows("recover --yes", remark="healthy site"),
     one("secrets accept-older --yes", APPS, remark="nothing to accept", codes=(1,)),
     one("patch --dry-run", APPS),
+    one("patch --watch 0", APPS, (prepare.update,), remark="a new nginx"),
     of_rows("backup now --full --yes", after=(_mark("backup"),)),
     of_backup("backup list"),
     of_backup("backup verify"),

@@ -18,7 +18,7 @@ from bench.commands.sites import Failed, Site
 from bench.row import Row, at_most, skipped
 
 SCALES = (1, 10)
-FIRST_OUTPUT = 2
+LONGEST_SILENCE = 2
 
 
 def chosen_cases(patterns: Sequence[str]) -> list[Case]:
@@ -61,8 +61,8 @@ def _rows(case: Case, sites: Sequence[Site]) -> Iterator[Row]:
             yield Row(name, f"failed: {failure}", ok=False)
             continue
         runs.append(done)
-        rest = f"first; {done.seconds:.1f} s, {done.cpu:.1f} s of processor, {done.memory:.0f} MB"
-        yield at_most(name, done.first_output, FIRST_OUTPUT, "s", 1, f"{rest}, silent for {done.silence:.1f} s")
+        times = f"{done.first_output:.1f} s, first; {done.seconds:.1f} s, {done.cpu:.1f} s of processor"
+        yield at_most(name, done.silence, LONGEST_SILENCE, "s", 1, f"silent; {times}, {done.memory:.0f} MB")
         if case.aim and yardstick:
             remark = f"{done.seconds:.1f} s to {yardstick:.1f} s"
             yield at_most(

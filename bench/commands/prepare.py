@@ -17,6 +17,7 @@ from pyrage import x25519
 from bench.command import run
 from bench.commands import inputs
 from bench.commands.sites import STANDBY, Failed, Site
+from tests.lab.updates import PROGRAM as REPACKAGE
 
 Step = Callable[[Site], object]
 AS_POSTGRES = "cd /var/lib/postgresql; runuser -u postgres --"
@@ -217,6 +218,12 @@ def moment(site: Site) -> str:
     sleep(1)
     site.do("psql --app web -e lab", "CREATE TABLE later (); DROP TABLE later")
     return now
+
+
+def update(site: Site) -> None:
+    """Offers the server a higher version of nginx."""
+    versions = json.dumps([{"nginx": f"+bench{datetime.now():%Y%m%d%H%M%S}"}, []])
+    site.on_server(f"python3 -I - {shlex.quote(versions)}", REPACKAGE.read_text())
 
 
 def uploaded_files(site: Site) -> None:

@@ -1,6 +1,7 @@
 """A site in virtual time: visitors, the real rules of admission on each web server, and shared processors."""
 
 import heapq
+import math
 import random
 from collections import deque
 from dataclasses import asdict, dataclass, field
@@ -107,9 +108,13 @@ class Visit:
 
 
 class Site:
-    """`stall` is a time without a database, as in a failover. A status of 0 means that the visitor has given up."""
+    """`stall` is a time without a database, as in a failover. A status of 0 means that the visitor has given up.
 
-    def __init__(self, size, *, is_guarded=True, cores=2, stall=(0, 0)):
+    `thrashing` requests at once halve what the processors get done.
+    """
+
+    def __init__(self, size, *, is_guarded=True, cores=2, stall=(0, 0), thrashing=math.inf):
+        self.thrashing = thrashing
         self.size = size
         self.cores = cores
         self.stall = stall
@@ -159,7 +164,8 @@ class Site:
         heapq.heappush(self.events, (time, next(self.order), action, arguments))
 
     def step(self):
-        speed = min(1, self.cores / max(1, len(self.computing)))
+        cores = self.cores / (1 + len(self.computing) / self.thrashing)
+        speed = min(1, cores / max(1, len(self.computing)))
         time = self.events[0][0]
         if self.computing and self.computing[0][0] - self.work <= (time - self.now) * speed:
             work, _, visit = heapq.heappop(self.computing)

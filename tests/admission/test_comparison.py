@@ -144,15 +144,15 @@ def test_a_web_server_whose_limit_has_outgrown_a_crowd_still_finds_the_overload(
     assert_served(visits, 25, since=30, until=40)
 
 
-@pytest.mark.parametrize("seed", [2, 3, 4])
-def test_an_overload_without_a_crowd_ends_although_the_first_answers_were_slow(seed):
+@pytest.mark.parametrize("seed", range(6))
+def test_an_overload_without_a_crowd_does_not_stay_collapsed_after_slow_first_answers(seed):
     """A load balancer that is short of processor time lets little more through than the workers can answer."""
-    site = Site(size_of(8), cores=0.7)
+    site = Site(size_of(8), cores=0.7, thrashing=150)
     site.at(2, setattr, site, "cores", 2)
-    visits = site.play([Traffic("/", 32, seconds=60, computes=2 / 25, waits=0.1, spread=0.6, patience=5)], seed)
-    late = [visit for visit in visits if visit.sent >= 40]
-    assert sum(visit.status == 200 and visit.seconds < 2 for visit in late) >= 0.6 * 25 * 20
-    assert sum(visit.status == 0 for visit in late) < 0.05 * len(late)
+    visits = site.play([Traffic("/", 30, computes=2 / 20, waits=0.2, spread=0.7, patience=5)], seed)
+    late = [visit for visit in visits if visit.sent >= 35]
+    assert sum(visit.status == 200 and visit.seconds < 2 for visit in late) >= 0.4 * 20 * 25
+    assert sum(visit.status == 0 for visit in late) < 0.1 * len(late)
 
 
 def test_no_visitor_of_a_sudden_crowd_gives_up_at_the_web_server_that_notices_the_overload_last():

@@ -127,12 +127,11 @@ def spoken(silence: Silence, start: int, end: int) -> dict[float, str]:
     return {now: line for now in times if (line := silence.due_line("fallback", now))}
 
 
-def test_a_long_silence_is_broken_within_two_seconds_and_floods_no_log() -> None:
+def test_no_silence_lasts_for_two_seconds() -> None:
     times = list(spoken(silence := Silence(0), 0, 3600))
-    assert times[:3] == [1.5, 11.5, 21.5] and len(times) < 70
-    assert max(later - earlier for earlier, later in pairwise(times)) == 60
-    silence.note("a runs the release", 3600)
-    assert spoken(silence, 3600, 3605) == {3601.5: "fallback"}
+    assert {later - earlier for earlier, later in pairwise([0, *times])} == {1.5}
+    silence.note("a runs the release", 3599.5)
+    assert spoken(silence, 3600, 3602) == {3601: "fallback"}
 
 
 def test_a_steps_own_wait_goes_first_and_is_repeated_with_its_present_numbers() -> None:
@@ -140,6 +139,6 @@ def test_a_steps_own_wait_goes_first_and_is_repeated_with_its_present_numbers() 
     assert silence.is_overdue(1.25) and not silence.due_line("fallback", 1.25)
     silence.note(WaitLine(state, "web: "), 1.25)
     state.text = "waiting for the import, 90 MB so far"
-    assert not silence.is_overdue(5) and spoken(silence, 2, 15) == {11.5: "web: waiting for the import, 90 MB so far"}
+    assert not silence.is_overdue(2) and spoken(silence, 2, 4) == {3: "web: waiting for the import, 90 MB so far"}
     state.text = ""
-    assert spoken(silence, 15, 20) == {16.5: "fallback"}
+    assert spoken(silence, 4, 6) == {4.5: "fallback"}

@@ -44,10 +44,13 @@ def test_other_encodings_are_named(tmp_path: Path) -> None:
 
 def test_tables_without_end_are_refused(tmp_path: Path) -> None:
     path = tmp_path / "colonnade.toml"
-    for text in ("a = " + "[" * 5000, ".".join("a" * 5000) + " = 1", "a = " + "9" * 5000, "a = 0x" + "f" * 9000):
+    for text in ("a = " + "[" * 5000, ".".join("a" * 5000) + " = 1", "a = " + "9" * 5000):
         path.write_text(text)
-        with pytest.raises(UserError):
+        with pytest.raises(UserError, match="expected fewer than 100 levels, and numbers of 64 bits"):
             load(path)
+    path.write_text("a = 0x" + "f" * 9000)
+    with pytest.raises(UserError):
+        load(path)
 
 
 def test_many_problems_are_counted_not_listed(tmp_path: Path) -> None:

@@ -22,7 +22,7 @@ from colonnade.cli.common.given_options import completion
 from colonnade.cli.common.options import DEFAULT_FILE, EnvironmentOption, FileOption, OutputOption
 from colonnade.cli.common.session import Session, log, open_session
 from colonnade.cli.common.typed_time import parse_moment
-from colonnade.cli.output.at_work import end_at_work
+from colonnade.cli.output.at_work import end_at_work, showing_results
 from colonnade.cli.output.logs import Writer, writer
 from colonnade.errors import Exit, UserError
 from colonnade.model.site import Role, Site
@@ -195,8 +195,8 @@ async def _print_past(
             kept += filter(is_shown, grouping.take_settled(read_until))
             has_printed = has_printed or bool(kept)
             if kept and (lines is None or read_until == math.inf):
-                end_at_work()
-                write(last_entries(kept, lines), lines)
+                with showing_results():
+                    write(last_entries(kept, lines), lines)
                 kept = []
             elif lines is not None and len(kept) > 2 * lines:
                 kept = [*last_entries(kept, lines)]

@@ -17,38 +17,30 @@ from colonnade.remote import waiting
 
 # Seconds without a line. After the first, a step's own wait speaks at once, because it has the better words.
 OVERDUE, QUIET = 1.1, 1.5
-# Seconds at least between two lines of a log about one wait.
-REPEAT = 10.0
 
 
 class Silence:
-    """Decides when a log gets a line: soon after a silence has begun, and then ever more rarely."""
+    """Decides when a log gets a line, and which."""
 
     def __init__(self, now: float) -> None:
-        self._began = self._last_line = now
-        self._has_spoken = False
+        self._last_line = now
         self._wait: WaitLine | None = None
 
     def note(self, line: str, now: float) -> None:
         """Takes a line that the command has printed."""
-        self._began = self._last_line = now
-        self._has_spoken = isinstance(line, WaitLine)
+        self._last_line = now
         if isinstance(line, WaitLine):
             self._wait = line
 
     def is_overdue(self, now: float) -> bool:
-        return not self._has_spoken and now - self._last_line >= OVERDUE
+        return now - self._last_line >= OVERDUE
 
     def due_line(self, fallback: str, now: float) -> str:
         """Returns the line to print now, or "". It repeats a step's own wait for as long as that lasts."""
-        if self._wait and not self._wait.now():
-            self._wait = None
-            self.note("", now)
-        pause = min(max(REPEAT, (now - self._began) / 3), waiting.REPEAT_EVERY) if self._has_spoken else QUIET
-        if now - self._last_line < pause:
+        if now - self._last_line < QUIET:
             return ""
-        self._last_line, self._has_spoken = now, True
-        return self._wait.now() if self._wait else fallback
+        self._last_line = now
+        return (self._wait and self._wait.now()) or fallback
 
 
 _ended = Event()
@@ -91,6 +83,14 @@ def shown_at_work(command: str, *, may_prompt: bool = False) -> Iterator[None]:
         end_at_work()
         # An interrupted step may have left its lines.
         live_area.stop()
+
+
+@contextmanager
+def showing_results() -> Iterator[None]:
+    """Lets the block print a part of the results. That ends a silence, and a later silence is broken again."""
+    with live_area.hidden():
+        yield
+        live_area.on_line("")
 
 
 def end_at_work() -> None:

@@ -83,7 +83,8 @@ def read(path: Path, drafts: Mapping[str, str]) -> Document:
     if not ENDLESS_KEY.search(text):
         with suppress(RecursionError, ValueError):  # tables in tables without end; numbers with thousands of digits
             return _parsed(path.name, text)
-    raise UserError(path.name, "too deep or too large to be a spec", "`colonnade init` writes an example")
+    problem = "too deep or too large: expected fewer than 100 levels, and numbers of 64 bits"
+    raise UserError(path.name, problem, "`colonnade init` writes an example")
 
 
 def _parsed(file: str, text: str) -> Document:
