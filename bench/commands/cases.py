@@ -19,7 +19,7 @@ FILES, ROWS, UPLOADS = "3,000 or 30,000 files", "100 MB or 1 GB", "1,000 or 10,0
 
 @dataclass(frozen=True)
 class Aim:
-    """The most that the command may take with the large input, against a yardstick in the same run."""
+    """The most that the command may take with the largest input of a run, against a yardstick in that run."""
 
     yardstick: str
     seconds: Callable[[Site], float]
@@ -145,7 +145,12 @@ ON_ONE_SERVER = (
     one("restart --app app2 --yes", APPS),
     one("rollback --app app2 --yes", FILES, (prepare.changed_line, does("deploy --app app2 -e lab --yes"))),
     one("deploy --app app2 --yes", "50 or 500 MB", (prepare.new_blobs,), remark="large files"),
-    one("uploads import uploaded --app web", UPLOADS, (prepare.uploaded_files,)),
+    one(
+        "uploads import uploaded --app web",
+        UPLOADS,
+        (prepare.uploaded_files,),
+        aim=Aim("`cp` into the mount", prepare.copy_into_mount, 1.5),
+    ),
     one("uploads export exported --app web", UPLOADS, (prepare.imported_files,)),
     of_rows("psql --app web -- -c 'SELECT 1'"),
     of_rows("db tunnel --app web", until_output=True),
@@ -162,7 +167,7 @@ ON_ONE_SERVER = (
     one("secrets rotate key web --yes", APPS),
     one("apply --yes", APPS, (prepare.changed_variable,), remark="a changed variable"),
     of_backup("restore --to {moment} --yes"),
-    of_logs("logs --app web --since 1d", remark="all lines"),
+    of_logs("logs --app web --since 1d", remark="all lines", aim=Aim("`journalctl`", prepare.journalctl, 1.5)),
     one("delete-data gone --yes", APPS, (prepare.removed_app,)),
     one(f"db follow {OLD_URL} --app web --yes", ROWS, (prepare.old_database,), (prepare.end_following,)),
     one("operators remove anna --secret-key keep --yes", APPS, (prepare.colleague,), (prepare.restore_spec,)),

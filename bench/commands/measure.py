@@ -56,7 +56,7 @@ def _rows(case: Case, sites: Sequence[Site]) -> Iterator[Row]:
     for site in sites:
         name = f"{case.name} ({'large' if site.scale > 1 else 'small'})"
         try:
-            done, yardstick = _measure(case, site)
+            done, yardstick = _measure(case, site, is_largest=site == sites[-1])
         except Failed as failure:
             yield Row(name, f"failed: {failure}", ok=False)
             continue
@@ -81,7 +81,7 @@ def _rows(case: Case, sites: Sequence[Site]) -> Iterator[Row]:
         )
 
 
-def _measure(case: Case, site: Site) -> tuple[Run, float]:
+def _measure(case: Case, site: Site, *, is_largest: bool) -> tuple[Run, float]:
     """Returns the run with the median time, and the yardstick's median, or 0. The two take turns."""
     if case.command == "lab up":
         site.stop()
@@ -98,7 +98,7 @@ def _measure(case: Case, site: Site) -> tuple[Run, float]:
             raise Failed(f"exit status {done.code}: {(done.errors or done.output)[-400:]}")
         for step in case.after:
             step(site)
-        if case.aim and site.scale > 1:
+        if case.aim and is_largest:
             yardsticks.append(case.aim.seconds(site))
     return sorted(runs, key=lambda run: run.seconds)[len(runs) // 2], median(yardsticks or [0])
 

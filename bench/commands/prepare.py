@@ -112,6 +112,10 @@ def journalctl_grep(site: Site) -> float:
     return site.on_server("journalctl --namespace=app-web --since=-1d --grep=needle >/dev/null")
 
 
+def journalctl(site: Site) -> float:
+    return site.on_server("journalctl --namespace=app-web --since=-1d >/dev/null")
+
+
 def new_files(site: Site) -> None:
     inputs.write_app(site.folder / "app2", 3000 * site.scale)
     (site.folder / "has-files").touch()
@@ -230,6 +234,16 @@ def uploaded_files(site: Site) -> None:
     shutil.rmtree(site.folder / "uploaded", ignore_errors=True)
     inputs.write_files(site.folder / "uploaded", 1000 * site.scale)
     (site.folder / "has-uploads").touch()
+
+
+def copy_into_mount(site: Site) -> float:
+    """Returns the seconds in which the server copies the imported files from its own disk into the mount."""
+    mount = "$(findmnt --noheadings --types fuse.juicefs --output TARGET --list --first-only)"
+    site.on_server(f"mkdir /var/tmp/yardstick; cp -r {mount}/[0-9]* /var/tmp/yardstick")
+    try:
+        return site.on_server(f"cp -r /var/tmp/yardstick {mount}")
+    finally:
+        site.on_server(f"rm -r /var/tmp/yardstick {mount}/yardstick")
 
 
 def imported_files(site: Site) -> None:
