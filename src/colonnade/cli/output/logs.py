@@ -34,8 +34,8 @@ def writer(output: str, servers: Sequence[str], completion: Completion) -> Write
     width = max(map(len, servers))
 
     def write_text(entries: Sequence[Entry], _: int | None) -> None:
-        for line in (readable_line(entry, completion) for entry in entries if not entry.is_repeat):
-            print(as_text(line, width, colours.get(line.server)))
+        lines = (readable_line(entry, completion) for entry in entries if not entry.is_repeat)
+        sys.stdout.writelines(f"{as_text(line, width, colours.get(line.server))}\n" for line in lines)
         sys.stdout.flush()
 
     return write_text
@@ -58,7 +58,8 @@ def readable_line(entry: Entry, completion: Completion) -> Line:
             entry.lines[-1], time=entry.time, unit="request", priority=entry.priority, message=visible(entry.text)
         )
     message = SUGGESTED_COMMAND.sub(lambda command: completion.in_text(command[0]), entry.text)
-    return replace(entry.lines[0], priority=entry.priority, message=message)
+    first = entry.lines[0]
+    return Line(first.time, first.server, first.unit, entry.priority, message)
 
 
 def as_document(line: Line) -> dict[str, object]:
@@ -75,7 +76,7 @@ def as_document(line: Line) -> dict[str, object]:
 
 def as_text(line: Line, width: int, colour: int | None = None) -> str:
     """Formats a log line, with the time in the operator's zone. Each line of a long message gets the prefix."""
-    time = datetime.fromtimestamp(line.time).strftime("%Y-%m-%d %H:%M:%S.%f")[:-3]
+    time = datetime.fromtimestamp(line.time).isoformat(" ", "milliseconds")
     prefix = f"{time} {line.server:<{width}} {line.unit}:"
     if colour is not None:
         prefix = f"\x1b[{colour}m{prefix}\x1b[0m"

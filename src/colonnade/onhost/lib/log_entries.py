@@ -78,7 +78,7 @@ class Grouping:
 
     def take_settled(self, read_until: float) -> list[Entry]:
         """Returns in the order of time the entries that are complete when the logs have been read up to this time."""
-        self._waiting.sort(key=lambda entry: entry.time)
+        self._waiting.sort(key=lambda entry: entry.lines[0].time)
         count, end = max(0, len(self._waiting) - MOST_WAITING), -math.inf
         for rank, entry in enumerate(self._waiting):
             # Entries that overlap leave together, so that their lines can be sorted too.

@@ -67,14 +67,15 @@ def is_heading(lines: Sequence[Line], line: Line) -> bool:
 
 def priority_of(lines: Sequence[Line]) -> int:
     """Returns the priority of a message. The journal gives all output of an app the same, so its words count too."""
-    first = lines[0]
+    first, text = lines[0], lines[0].plain
+    level = LEVEL.search(text)
     # `WARNING: Traceback …` says its own level. A line above a traceback may only have come just before it.
-    has_own_level = LEVEL.search(first.plain) and TRACEBACK.search(first.plain)
+    has_own_level = level and TRACEBACK.search(text)
     if not has_own_level and any(TRACEBACK.match(line.plain) or FRAME.match(line.plain) for line in lines):
         return min(first.priority, ERROR)
-    if level := LEVEL.search(first.plain):
+    if level:
         return min(first.priority, PRIORITIES.get("".join(level.groups("")).lower()[:4], INFO))
-    return min(first.priority, ERROR) if EXCEPTION.match(first.plain) else first.priority
+    return min(first.priority, ERROR) if EXCEPTION.match(text) else first.priority
 
 
 def _has_traceback(lines: Sequence[Line]) -> bool:
