@@ -13,11 +13,11 @@ from datetime import datetime
 from time import sleep
 
 from pyrage import x25519
+from tests.lab.updates import PROGRAM as REPACKAGE
 
 from bench.command import run
 from bench.commands import inputs
 from bench.commands.sites import STANDBY, Failed, Site
-from tests.lab.updates import PROGRAM as REPACKAGE
 
 Step = Callable[[Site], object]
 AS_POSTGRES = "cd /var/lib/postgresql; runuser -u postgres --"
