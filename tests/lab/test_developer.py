@@ -121,7 +121,7 @@ class Person:
         print(f"{self.home.name}$ colonnade {verb} {' '.join(words)}\n{printed[-3000:]}")
         assert process.returncode == status
         # The lines about a wait depend on the computer's speed.
-        return re.sub(rf"(?m)^{verb}: (working on|waiting for) .*, \d+ s\n", "", printed)
+        return re.sub(rf"(?m)^{verb.split()[0]}[a-z ]*: (working on|waiting for) .*, \d+ s\n", "", printed)
 
     def ssh_words(self, *options: str, user: str = "deploy-shop") -> list[str]:
         """For a client that is not colonnade."""
