@@ -105,6 +105,13 @@ WITH_AIMS = (
         (prepare.dump,),
         aim=Aim("`pg_restore --jobs`", prepare.pg_restore, 1.2),
     ),
+    one(
+        "uploads import uploaded --app web",
+        UPLOADS,
+        (prepare.uploaded_files,),
+        aim=Aim("`cp` into the mount", prepare.copy_into_mount, 1.5),
+    ),
+    of_logs("logs --app web --since 1d", remark="all lines", aim=Aim("`journalctl`", prepare.journalctl, 1.5)),
 )
 WITHOUT_SERVERS = (
     local("check", BOTH),
@@ -145,12 +152,6 @@ ON_ONE_SERVER = (
     one("restart --app app2 --yes", APPS),
     one("rollback --app app2 --yes", FILES, (prepare.changed_line, does("deploy --app app2 -e lab --yes"))),
     one("deploy --app app2 --yes", "50 or 500 MB", (prepare.new_blobs,), remark="large files"),
-    one(
-        "uploads import uploaded --app web",
-        UPLOADS,
-        (prepare.uploaded_files,),
-        aim=Aim("`cp` into the mount", prepare.copy_into_mount, 1.5),
-    ),
     one("uploads export exported --app web", UPLOADS, (prepare.imported_files,)),
     of_rows("psql --app web -- -c 'SELECT 1'"),
     of_rows("db tunnel --app web", until_output=True),
@@ -167,7 +168,6 @@ ON_ONE_SERVER = (
     one("secrets rotate key web --yes", APPS),
     one("apply --yes", APPS, (prepare.changed_variable,), remark="a changed variable"),
     of_backup("restore --to {moment} --yes"),
-    of_logs("logs --app web --since 1d", remark="all lines", aim=Aim("`journalctl`", prepare.journalctl, 1.5)),
     one("delete-data gone --yes", APPS, (prepare.removed_app,)),
     one(f"db follow {OLD_URL} --app web --yes", ROWS, (prepare.old_database,), (prepare.end_following,)),
     one("operators remove anna --secret-key keep --yes", APPS, (prepare.colleague,), (prepare.restore_spec,)),

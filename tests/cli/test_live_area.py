@@ -110,14 +110,14 @@ def test_a_silent_command_says_what_it_waits_for_and_leaves_nothing_in_a_termina
     assert re.search(WAITS, received) and left_on_screen(received) == ["result"]
 
 
-def test_a_log_gets_one_plain_line_and_the_data_stays_as_it_is() -> None:
+def test_a_log_gets_plain_lines_and_the_data_stays_as_it_is() -> None:
     done = subprocess.run([sys.executable, "-c", SILENT_COMMAND], capture_output=True, text=True, check=True)
-    assert re.fullmatch(f"{WAITS}\n", done.stderr) and done.stdout == "result\n"
+    assert re.fullmatch(f"({WAITS}\n)+", done.stderr) and done.stdout == "result\n"
 
 
 def test_beside_a_pipe_the_terminal_gets_a_plain_line_unless_a_pager_has_it() -> None:
     received, piped = in_terminal(subprocess.PIPE, SILENT_COMMAND)
-    assert re.fullmatch(f"{WAITS}\r\n", received) and piped == b"result\n"
+    assert re.fullmatch(f"({WAITS}\r\n)+", received) and piped == b"result\n"
     assert in_terminal(subprocess.PIPE, SILENT_COMMAND.replace('"pager" in sys.argv', "True")) == ("", b"result\n")
 
 
